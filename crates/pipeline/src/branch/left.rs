@@ -15,7 +15,7 @@ use crate::forge::Commit;
 
 /// So many merges that the head has left behind are compared with it.
 const PASSED_MERGES_MAX: usize = 4;
-/// The step of the rows that follow all new commits. Such a row of commits compares a merge that the head has left behind.
+/// The step of the rows that come after all new commits. A `Commits` row with it compares a passed merge with the head.
 pub(super) const BEHIND_LINE: u32 = u32::MAX;
 
 /// What a read has found. `position` is the one before.
