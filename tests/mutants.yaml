@@ -2726,6 +2726,29 @@
   replacement: "UPDATE target SET version = version + 1 WHERE target_key = 'wiki'"
   killers: [access::lockouts::costly::links::races::a_link_waits_for_a_decision_that_has_passed_its_guard]
 
+- id: R-admit-new-target-gate
+  what: "an admission that creates its target waits for a split"
+  file: shared/src/transactions/admit/steps.rs
+  text: "target.is_new"
+  within: "state.targets.get(key).is_some_and(|target| target.is_new))"
+  replacement: "false"
+  killers: [operate::ops::costly::folders::races::a_change_that_creates_its_target_waits_for_the_end_of_the_split]
+
+- id: R-split-gate
+  what: "a split stops the admissions that create their targets"
+  file: shared/src/transactions/operate/set_partition/split.rs
+  text: "tx.write_exactly(1, TAKE_GATE, ()).await?"
+  replacement: "()"
+  killers: [operate::ops::costly::folders::races::a_change_that_creates_its_target_waits_for_the_end_of_the_split]
+
+- id: R-split-new-targets
+  what: "a split also locks the targets that were created before it took the gate"
+  file: shared/src/transactions/operate/set_partition/split.rs
+  text: "hold_targets(tx, partitions.to_vec()).await"
+  within: "hold_targets(tx, partitions.to_vec()).await\n}"
+  replacement: "Ok(())"
+  killers: [operate::ops::costly::folders::races::a_split_waits_for_a_change_of_a_target_that_was_created_meanwhile]
+
 - id: S-names-as-read
   what: "a write fails if a link has changed since its read"
   statement: persons.expect_read_links

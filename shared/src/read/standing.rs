@@ -31,7 +31,7 @@ macro_rules! locked_parties {
 
 const READ_LOCKED: &str = sql!("/* standing.read_locked */ SELECT asked.name, asked.principal", locked_parties!());
 
-const HOLD_GATE: &str = "/* standing.hold_gate */ SELECT version FROM lockout_gate WHERE id = 1 LOCK IN SHARE MODE";
+pub(crate) const HOLD_GATE: &str = "/* standing.hold_gate */ SELECT version FROM lockout_gate WHERE id = 1 LOCK IN SHARE MODE";
 
 /// A new lock-out waits for the gate, so a plain read is enough.
 const EXPECT_NONE_LOCKED: &str = sql!("/* standing.expect_none_locked */ SELECT ", require!("COUNT(*) = 0"), locked_parties!());

@@ -22,7 +22,7 @@ pub use link::{LinkNames, LinkSource, NAMES_MAX};
 pub use unlink::UnlinkName;
 pub(crate) use unlink::remove_name;
 
-const TAKE_GATE: &str = "/* names.take_gate */ UPDATE lockout_gate SET version = version + 1 WHERE id = 1";
+pub(crate) const TAKE_GATE: &str = "/* names.take_gate */ UPDATE lockout_gate SET version = version + 1 WHERE id = 1";
 
 /// `forget` shares the gate until it has committed its mark, so a plain read is enough.
 const FIND_MARK: &str = sql!(

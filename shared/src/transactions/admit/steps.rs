@@ -34,6 +34,7 @@ use crate::error::StoreError;
 use crate::hot_row::note_group;
 use crate::outbox;
 use crate::packet::{Statement, guarded, insert};
+use crate::read::standing::HOLD_GATE;
 use crate::sql::{require, sql};
 use crate::tx::{Begin, Ended, Guarded, Tx, TxResult, commit, refuse, rerun};
 
@@ -241,6 +242,7 @@ fn seats(admitted: &[Admitted<'_>], state: &StoredState) -> Vec<Statement> {
         *adopted += u64::from(one.adopted.is_some());
         partitions.insert(partition);
     }
+    let has_new_target = wanted.keys().any(|key| state.targets.get(key).is_some_and(|target| target.is_new));
     let mut merged = Vec::new();
     let mut guards = Vec::new();
     for (key, (seats, adopted)) in wanted {
@@ -264,6 +266,10 @@ fn seats(admitted: &[Admitted<'_>], state: &StoredState) -> Vec<Statement> {
             }
             counted => guards.push((PIN_READ_TARGET, (partition, counted.is_some(), target.is_closed, key).into())),
         }
+    }
+    // A split cannot lock a target that does not exist yet, so it takes this gate.
+    if has_new_target {
+        guards.push((HOLD_GATE, ().into()));
     }
     let version = |key| Some((EXPECT_READ_PARTITION, (key, state.partitions.get(key)?.version).into()));
     guards.extend(partitions.into_iter().filter_map(version));

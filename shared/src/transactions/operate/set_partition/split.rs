@@ -1,8 +1,8 @@
 //! Moves folders of a partition into a new partition on the same branch, which gets the same settings, pause and rules.
 //!
 //! Guard: the new partition is absent, and the folders have no access and no request in a batch.
-//! Locks, in house order: gates, rules, waiting rows, operations, targets. After the targets it locks the rows of changes that were
-//! admitted meanwhile. That can deadlock with an admission which replaces such a change, and the loser runs again.
+//! Locks, in house order: gates, rules, waiting rows, operations, targets, `lockout_gate`. After these it locks the targets and the
+//! changes that were admitted meanwhile. That can deadlock with an admission which uses them, and the loser runs again.
 
 use model::ids::PartitionKey;
 use model::paths;
@@ -10,7 +10,9 @@ use model::settings::{PartitionWish, Settings};
 use serde_json::json;
 
 use super::{Position, READ_PARTITION, copy_rules, folders, hold_targets, lock_branch, write, written};
+use crate::error::StoreError;
 use crate::read::partitions::{Row, partition_from, unknown_partition};
+use crate::transactions::access::names::TAKE_GATE;
 use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
 use crate::tx::{Guarded, Tx, TxResult, refuse, rerun};
 
@@ -66,8 +68,7 @@ impl Guarded for SplitPartition {
         copy_rules(tx, from, key).await?;
         let mut moved = folders::take(tx, from, key, &own.allowed_prefixes).await?;
         if let Ok(before) = moved {
-            // Waits for running admissions. Later ones find a new version of `from`, and read again.
-            hold_targets(tx, branch.iter().map(|one| &one.key).collect()).await?;
+            stop_admissions(tx, &branch.iter().map(|one| &one.key).collect::<Vec<_>>()).await?;
             moved = folders::take(tx, from, key, &own.allowed_prefixes).await?.map(|meanwhile| before + meanwhile);
         }
         let mut after = written(tx, key, &own).await?.to_json();
@@ -79,6 +80,15 @@ impl Guarded for SplitPartition {
         let change = Change { before: json!({ "prefixes_of_source": parent.settings.allowed_prefixes }), after };
         self.command.conclude(tx, &Concerns { partition: Some(key.clone()), ..Concerns::default() }, change).await
     }
+}
+
+/// Waits for running admissions. Later ones find a new version of their partition, and read again.
+async fn stop_admissions(tx: &mut Tx<'_>, partitions: &[&PartitionKey]) -> Result<(), StoreError> {
+    hold_targets(tx, partitions.to_vec()).await?;
+
+    // An admission that creates its target shares this gate. It may have created one since the targets were read.
+    tx.write_exactly(1, TAKE_GATE, ()).await?;
+    hold_targets(tx, partitions.to_vec()).await
 }
 
 impl SplitPartition {

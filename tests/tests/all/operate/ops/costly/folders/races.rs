@@ -47,9 +47,12 @@ async fn of_two_operators_who_take_one_folder_the_second_is_refused() {
 #[tokio::test]
 async fn a_change_that_is_admitted_during_the_split_waits_in_the_new_partition() {
     // The first admission has only read. The second has passed all its guards.
-    for (at, split_waits) in [(At::Named("admit.insert_waiting_rows"), false), (At::BeforeCommit, true)] {
+    let moments = [(At::Named("admit.insert_waiting_rows"), false), (At::BeforeCommit, true)];
+    for ((at, split_waits), has_target) in moments.into_iter().flat_map(|moment| [(moment, true), (moment, false)]) {
         let world = with_apps().await;
-        world.admitted(tag(&[STAGE], "v1")).await;
+        if has_target {
+            world.admitted(tag(&[STAGE], "v1")).await;
+        }
         let pause = Pause::new("admit", at);
         let sent = admit(tag(&[PROD], "v1"));
         let paused = world.store_probed(pause.clone());
@@ -66,8 +69,54 @@ async fn a_change_that_is_admitted_during_the_split_waits_in_the_new_partition()
         pause.release();
         let admitted = within("the admission", admitting).await.expect("no panic").expect("an outcome");
         assert!(matches!(admitted, AdmitOutcome::Admitted(_)), "{admitted:?}");
-        assert_eq!(partition_of(&world, &operation).await, "prod", "{at:?}");
+        assert_eq!(partition_of(&world, &operation).await, "prod", "{at:?}, with its target: {has_target}");
         assert_eq!(round(&world, "prod").await.1, [operation]);
         world.assert_invariants().await;
     }
+}
+
+#[tokio::test]
+async fn a_change_that_creates_its_target_waits_for_the_end_of_the_split() {
+    let world = with_apps().await;
+    let pause = Pause::new("split_partition", At::BeforeCommit);
+    let paused = world.store_probed(pause.clone());
+    let split = tokio::spawn(async move { paused.run(&splitting("prod")).await });
+    pause.reached().await;
+
+    let sent = admit(tag(&[PROD], "v1"));
+    let operation = sent.operation.clone();
+    let store = world.store();
+    let admitting = tokio::spawn(async move { store.run(&sent).await });
+    world.until_a_lock_is_awaited().await;
+    pause.release();
+
+    assert_eq!(within("the split", split).await.expect("no panic").expect("an outcome").name(), "done");
+    assert_eq!(within("the admission", admitting).await.expect("no panic").expect("an outcome").name(), "admitted");
+    assert_eq!(partition_of(&world, &operation).await, "prod");
+    world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn a_split_waits_for_a_change_of_a_target_that_was_created_meanwhile() {
+    let world = with_apps().await;
+    let before_gate = Pause::new("split_partition", At::Named("names.take_gate"));
+    let paused = world.store_probed(before_gate.clone());
+    let split = tokio::spawn(async move { paused.run(&splitting("prod")).await });
+    before_gate.reached().await;
+    world.admitted(tag(&[STAGE], "v1")).await;
+
+    let before_commit = Pause::new("admit", At::BeforeCommit);
+    let paused = world.store_probed(before_commit.clone());
+    let sent = admit(tag(&[PROD], "v1"));
+    let operation = sent.operation.clone();
+    let admitting = tokio::spawn(async move { paused.run(&sent).await });
+    before_commit.reached().await;
+    before_gate.release();
+    world.until_a_lock_is_awaited().await;
+    before_commit.release();
+
+    assert_eq!(within("the admission", admitting).await.expect("no panic").expect("an outcome").name(), "admitted");
+    assert_eq!(within("the split", split).await.expect("no panic").expect("an outcome").name(), "done");
+    assert_eq!(partition_of(&world, &operation).await, "prod");
+    world.assert_invariants().await;
 }
