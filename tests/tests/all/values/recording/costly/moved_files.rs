@@ -103,8 +103,11 @@ async fn a_failed_hold_follows_its_file_and_is_not_tried_at_the_old_path() {
     end_by(&journey.world, journey.claimed().await, model::state::FailCause::Content).await;
 
     move_named(&journey, SHOP, STORE, "v41").await;
-    assert_eq!(held(&journey).await, format!("default {STORE}"));
+    // A sweep would also carry a hold that the move has left. This read only carries the move.
+    let project = pipeline::forge::ProjectRef::new("acme/access", None, "main");
+    pipeline::branch::follow(&journey.relay, &project).await.expect("a head");
     assert!(matches!(journey.world.run(&admit(build(42, STORE))).await, AdmitOutcome::PlaceHeld { .. }));
+    assert_eq!(held(&journey).await, format!("default {STORE}"));
     let recovery = crate::values::recovery(&journey.world, &operation, RecoverTo::Waiting).await;
     assert_eq!(journey.world.run(&recovery).await, RecoverOutcome::TooLate);
 
