@@ -4,7 +4,7 @@ mod api_tokens;
 mod background;
 mod bodies;
 mod connections;
-#[cfg_attr(not(all(feature = "demo", unix)), path = "no_demo.rs")]
+#[cfg_attr(not(all(feature = "demo", unix)), path = "serve/no_demo.rs")]
 mod demo;
 mod download;
 mod forge_token;
