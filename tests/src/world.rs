@@ -74,10 +74,13 @@ impl World {
 
     /// Only the partition `default`.
     pub async fn new() -> Self {
-        let world = Self::empty().await;
-        // A lease deletes this row of the migration, too.
-        world.sql("INSERT IGNORE INTO lockout_gate (id) VALUES (1)", ()).await;
-        world.with_partition("default").await
+        Self::empty().await.with_lockout_gate().await.with_partition("default").await
+    }
+
+    /// A migration inserts this row, but a lease deletes it.
+    pub async fn with_lockout_gate(self) -> Self {
+        self.sql("INSERT IGNORE INTO lockout_gate (id) VALUES (1)", ()).await;
+        self
     }
 
     /// The partition `default` with this many waiting grants, each for its own subject.

@@ -21,7 +21,7 @@ pub struct Handlers {
 
 impl Handlers {
     pub async fn new(tested: &TestForge) -> Self {
-        let world = World::empty().await;
+        let world = World::empty().await.with_lockout_gate().await;
         let published = Arc::new(Published::default());
         let relay = Relay { store: world.store(), forge: tested.forge.clone(), outbound: published.clone() };
         let handlers = Self { world, relay, published };
