@@ -25,6 +25,8 @@ pub const ROUND_LIMIT: Duration = Duration::from_secs(90);
 const IMPATIENT_S: u32 = 4;
 /// More requests than a scene sends. With this minimum, they start no round themselves, and the scene can show another trigger.
 const MANY_REQUESTS: u32 = 50;
+/// The round that a request asks for gathers others for a second. If it is slower, it takes the requests, and the table shows that.
+const ASKED_ROUND_ENDS: Duration = Duration::from_secs(2);
 
 /// Files that must be on the target branch at the end, and files that must not.
 const LANDED: [&str; 9] = [
@@ -87,6 +89,7 @@ async fn scheduled_round(stack: &Stack, caller: &Caller, watching: &mut Watching
         .with("change", json!({ "files": [{ "path": ".gitlab-ci.yml", "content": "script: [true]\n" }] }))
         .noting("writes CI rules");
     caller.ask(&forbidden, 400).await?;
+    sleep(ASKED_ROUND_ENDS).await;
     partition::set_min_requests(caller, 1).await?;
 
     let schedule = json!({
