@@ -4,6 +4,7 @@ mod carry;
 mod equal;
 mod halves;
 mod left_holds;
+mod passed;
 mod rename;
 mod replaced;
 mod reused;
@@ -19,6 +20,7 @@ use model::request::blob_id;
 use model::state::MoveEvidence;
 use shared::read::moves::{self as stored, FileMove};
 use shared::read::partitions::Partition;
+use shared::read::sweep::branches::RecentBatch;
 use shared::transactions::values::record_moves::{NewMove, RecordMoves, RecordMovesOutcome};
 
 use self::texts::{File, Texts};
@@ -47,12 +49,19 @@ pub(super) struct Comparison<'c> {
     pub after: &'c str,
     pub author: Option<&'c str>,
     pub files: &'c [FileDifference],
+    /// The batch whose merge is `before`, if the head has left that merge behind.
+    pub passed: Option<&'c RecentBatch>,
 }
 
 impl Comparison<'_> {
     /// It stays the same if the repository or the branch gets a new name.
     fn key(&self) -> String {
         blob_id(&format!("{} {} {}", self.number, self.before, self.after))
+    }
+
+    fn may_have_moves(&self) -> bool {
+        let unpaired = self.unpaired();
+        !unpaired.added.is_empty() || !unpaired.deleted.is_empty() || !with_moved_contents(self.files).is_empty()
     }
 
     fn unpaired(&self) -> Unpaired {
@@ -86,8 +95,7 @@ struct Search<'s> {
 
 /// Extends the secret patterns, and then stores the moves. Returns the sure ones, also if an earlier call has stored them.
 pub(super) async fn find(relay: &Relay, project: &ProjectRef, comparison: &Comparison<'_>) -> Result<Vec<FileMove>, EffectError> {
-    let unpaired = comparison.unpaired();
-    if unpaired.added.is_empty() && unpaired.deleted.is_empty() && with_moved_contents(comparison.files).is_empty() {
+    if !comparison.may_have_moves() {
         return Ok(Vec::new());
     }
 
@@ -95,7 +103,11 @@ pub(super) async fn find(relay: &Relay, project: &ProjectRef, comparison: &Compa
     let read = || stored::of_comparison(&relay.store, &project.path, &project.target_branch, &key);
     let mut moves = read().await?;
     if moves.is_empty() {
-        Box::pin(search_and_store(relay, project, comparison, unpaired)).await?;
+        let files = match comparison.passed {
+            Some(batch) => &passed::unsearched_files(relay, project, batch, comparison.files).await?,
+            None => comparison.files,
+        };
+        Box::pin(search_and_store(relay, project, &Comparison { files, ..*comparison })).await?;
         moves = read().await?;
     }
 
@@ -103,7 +115,8 @@ pub(super) async fn find(relay: &Relay, project: &ProjectRef, comparison: &Compa
     Ok(moves)
 }
 
-async fn search_and_store(relay: &Relay, project: &ProjectRef, comparison: &Comparison<'_>, left: Unpaired) -> Result<(), EffectError> {
+async fn search_and_store(relay: &Relay, project: &ProjectRef, comparison: &Comparison<'_>) -> Result<(), EffectError> {
+    let left = comparison.unpaired();
     let partitions = &partitions_of(&relay.store, project).await?;
     let texts = Texts::new(relay, project, partitions);
     let added = left.added.clone();

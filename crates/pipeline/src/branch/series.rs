@@ -4,8 +4,10 @@ use std::collections::BTreeSet;
 
 use edits::Format;
 use model::paths::is_allowed;
+use shared::StoreError;
 use shared::read::moves::to_carry;
 use shared::read::partitions::Partition;
+use shared::read::sweep::branches::RecentBatch;
 use shared::read::sweep::unread::{Unread, UnreadFile, Work, WorkKind};
 
 use super::left::BEHIND_LINE;
@@ -52,8 +54,6 @@ impl Reader<'_> {
         let mut next = match classify(&files, &partitions) {
             Change::Elsewhere => Vec::new(),
             Change::Edits => file_rows(work, files.iter().map(with_ids), &partitions),
-            // The rows of the new commits find their moves. A second search would carry a swap twice.
-            Change::Paths if work.step == BEHIND_LINE => file_rows(work, files.iter().map(with_ids), &partitions),
             Change::Paths => {
                 let relevant = files.iter().filter(|file| is_owned(&file.path, &partitions) || may_be_end_of_move(file));
                 let listed = Work { files: Some(relevant.map(with_ids).collect()), ..work.clone() };
@@ -94,6 +94,10 @@ impl Reader<'_> {
 
     /// Single commits show a move more clearly. Returns nothing if the series stays whole.
     async fn divide(&mut self, row: &Unread, listed: &Work) -> Result<Vec<Work>, EffectError> {
+        if listed.step == BEHIND_LINE {
+            return Ok(Vec::new());
+        }
+
         let head = self.head.clone();
         let moved = self.commits_since(row, &head).await?;
         let line = Line::of(&moved);
@@ -127,10 +131,12 @@ impl Reader<'_> {
             Ok(files) => files,
             Err(error) => return self.go_on_without_list(row, error).await,
         };
+        let passed = self.passed_batch(work).await?;
         let head = self.head.clone();
         let moved = self.commits_since(row, &head).await?;
-        let author = Line::of(&moved).author_between(&work.before_sha, &work.after_sha);
-        let comparison = Comparison { number: row.id, before: &work.before_sha, after: &work.after_sha, author, files: &files };
+        let (before, after) = (&work.before_sha, &work.after_sha);
+        let author = Line::of(&moved).author_between(before, after);
+        let comparison = Comparison { number: row.id, before, after, author, files: &files, passed: passed.as_ref() };
         let found = moves::find(self.relay, self.project, &comparison).await?;
 
         // An earlier commit may have made the first half of a move.
@@ -146,6 +152,15 @@ impl Reader<'_> {
             next.push(Work { kind: WorkKind::Moves, files: Some(files), ..work.clone() });
         }
         Ok(next)
+    }
+
+    /// The batch whose merge this row compares with the head.
+    async fn passed_batch(&self, work: &Work) -> Result<Option<RecentBatch>, StoreError> {
+        if work.step != BEHIND_LINE {
+            return Ok(None);
+        }
+        let recent = read::recent_batches(&self.relay.store, self.project, work.since_at).await?;
+        Ok(recent.into_iter().find(|batch| batch.merge_sha.as_ref() == Some(&work.before_sha)))
     }
 
     pub(super) async fn carry_moves(&mut self, row: &Unread, rows: &[Unread]) -> Result<Vec<Work>, EffectError> {

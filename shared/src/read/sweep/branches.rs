@@ -40,6 +40,8 @@ pub struct Position {
 pub struct RecentBatch {
     pub id: BatchId,
     pub token: ClaimToken,
+    pub created_at: Moment,
+    pub start_sha: Option<String>,
     pub head_sha: Option<String>,
     pub merge_sha: Option<String>,
     /// When Muster stored its merge or its failure.
@@ -73,7 +75,8 @@ const LIST_COMMITS: &str = "/* branches.list_commits */ SELECT commit_sha, paren
 
 const LIST_RECENT_BATCHES: &str = sql!(
     "/* branches.list_recent_batches */ \
-    SELECT batch.id, batch.claim_token AS token, batch.head_sha, batch.merge_sha, COALESCE(batch.late_merged_at, batch.settled_at) AS ended_at, \
+    SELECT batch.id, batch.claim_token AS token, batch.created_at, batch.start_sha, batch.head_sha, batch.merge_sha, \
+        COALESCE(batch.late_merged_at, batch.settled_at) AS ended_at, \
         EXISTS (SELECT 1 FROM branch_commit seen FORCE INDEX (idx_branch_commit) WHERE seen.commit_sha = batch.merge_sha \
             AND seen.project = settings.project AND seen.target_branch = settings.target_branch) AS is_followed \
     FROM merge_batch batch FORCE INDEX (idx_status_updated) \

@@ -96,6 +96,62 @@ async fn a_swap_counts_once_after_a_force_push_has_removed_an_unread_merge() {
     }
 }
 
+/// The build 300 creates `THIRD`. A force-push removes its merge before Muster has read it.
+async fn without_unread_merge() -> Journey {
+    let (journey, ..) = two_services().await;
+    let before = journey.forge.git(&["rev-parse", "main"]).expect("a head");
+    let files = json!([{ "path": THIRD, "content": service("till", "v1") }]);
+    let creation = request(&json!({ "subject_id": "till", "action": "change", "change": { "files": files } }));
+    landed(&journey, Request { sequence: Some(300), order: build(300, THIRD).order, ..creation }).await;
+    journey.forge.git(&["update-ref", "refs/heads/main", &before]).expect("a force-push");
+    journey
+}
+
+async fn moves(journey: &Journey) -> Vec<String> {
+    follow_all(&journey.relay).await;
+    let log = order(journey, "log", json!({ "of_action": "file_moved" })).await;
+    let reasons = log["records"].as_array().into_iter().flatten().filter_map(|record| record["reason"].as_str());
+    reasons.filter_map(|reason| Some(reason.split_once(" in commit")?.0.to_owned())).collect()
+}
+
+#[tokio::test]
+async fn a_file_of_a_removed_merge_moves_once() {
+    let renamed = "access/till/third.yaml";
+    let till = service("till", "v1");
+    for story in ["amended", "read in between", "rebased"] {
+        let journey = without_unread_merge().await;
+        match story {
+            "read in between" => follow_all(&journey.relay).await,
+            "rebased" => push(&journey, &[(THIRD, &till)]).await,
+            _ => {}
+        }
+        if story == "rebased" {
+            commit(&journey, &[(THIRD, None), (renamed, Some(&till))]).await;
+        } else {
+            push(&journey, &[(renamed, &till)]).await;
+        }
+        assert_eq!(moves(&journey).await, [format!("{THIRD} has moved to {renamed}")], "{story}");
+
+        // Each read compares the removed merge again.
+        push(&journey, &[(renamed, &service("till", "v2"))]).await;
+        assert_eq!(moves(&journey).await.len(), 1, "{story}");
+        assert_eq!(tags(&journey, renamed).await, ["v1 v2"], "{story}");
+        assert!(is_late(&journey, 299, renamed).await, "{story}");
+        journey.world.assert_invariants().await;
+    }
+}
+
+#[tokio::test]
+async fn a_removed_merge_repeats_no_move_of_an_older_file() {
+    let journey = without_unread_merge().await;
+    let renamed = "access/fax/shop.yaml";
+    commit(&journey, &[(SHOP, None), (renamed, Some(&service("fax", "v100")))]).await;
+
+    assert_eq!(moves(&journey).await, [format!("{SHOP} has moved to {renamed}")]);
+    assert_eq!(tags(&journey, renamed).await, ["v40 v100"]);
+    journey.world.assert_invariants().await;
+}
+
 #[tokio::test]
 async fn a_new_service_at_the_path_of_a_renamed_one_begins_without_a_history() {
     let (journey, fax, _) = two_services().await;
