@@ -6,7 +6,7 @@ use api::ops::branch::{AccessName, AdoptAnswer, AdoptState, Adopted, Counted};
 use api::ops::{Outcome, orders};
 use clap::Args;
 
-use super::which::{Unnamed, WhichAccesses};
+use super::which::{Adoption, WhichAccesses};
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
 use crate::commands::base::adoption::{adopt_all, adoption_verdict, show_lost_ends, show_unadopted};
@@ -36,8 +36,7 @@ pub struct Adopt {
 }
 
 pub async fn adopt(client: &Client, Adopt { which, signed, yes, take_back }: Adopt, screen: &Screen) -> Result<(), Failure> {
-    let with_versions = which.with_versions(client, screen).await?;
-    let (mut order, label) = which.orders(client, Unnamed::OfCheckout, screen).await?.remove(0);
+    let Adoption { mut order, label, with_versions } = which.adoption(client, screen).await?;
     label.tell(screen);
     order.take_back = take_back;
     let mut answered = adopt_all(client, &order, &signed, screen).await?;

@@ -4,7 +4,7 @@ use api::ops::branch::{DriftAnswer, DriftView};
 use api::ops::orders;
 use serde_json::{Value, json};
 
-use super::which::{Unnamed, WhichAccesses};
+use super::which::WhichAccesses;
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
 use crate::commands::base::branch::{all_read, show_differing, show_unrecorded};
@@ -14,7 +14,7 @@ use crate::screen::Screen;
 
 /// A partition that cannot be read does not hide the others.
 pub async fn drift(client: &Client, which: WhichAccesses, screen: &Screen) -> Result<(), Failure> {
-    let all = which.orders(client, Unnamed::All, screen).await?;
+    let all = which.orders(client, screen).await?;
     if all.is_empty() {
         let answer = json!({ "action": "drift", "outcome": "done", "partitions": [] });
         screen.answer(&answer, |screen| screen.say("All partitions are removed, so there is nothing to compare."));

@@ -21,45 +21,63 @@ pub struct WhichAccesses {
     target: Option<String>,
 }
 
-/// The partitions that a command reads if its options name none.
-#[derive(Clone, Copy)]
-pub enum Unnamed {
-    All,
-    OfCheckout,
+/// What `adopt` reads.
+pub struct Adoption {
+    pub order: orders::Adopt,
+    pub label: Label,
+    /// The partitions whose versions it records. A partition that was split off has no accesses, so the whole branch counts.
+    pub with_versions: Vec<String>,
 }
 
 impl WhichAccesses {
-    /// The partitions whose versions `adopt` records. A partition that was split off has no accesses, so the whole branch counts.
-    pub async fn with_versions(&self, client: &Client, screen: &Screen) -> Result<Vec<String>, Failure> {
-        if self.target.is_some() {
-            return Ok(Vec::new());
-        }
-        if let Some(key) = self.which.given() {
-            return Ok(vec![key.to_owned()]);
+    /// If the options name nothing, it is the partition of the checkout.
+    pub async fn adoption(self, client: &Client, screen: &Screen) -> Result<Adoption, Failure> {
+        if let Some((order, label)) = self.order_for_target(client).await? {
+            return Ok(Adoption { order, label, with_versions: Vec::new() });
         }
 
         let served = served(client, screen).await?;
-        Ok(served.on_branch_of(&self.repository.to_adopt(&served)?))
-    }
-
-    /// One order for each partition. For [`Unnamed::OfCheckout`], there is exactly one.
-    pub async fn orders(self, client: &Client, unnamed: Unnamed, screen: &Screen) -> Result<Vec<(orders::Adopt, Label)>, Failure> {
-        if let Some(target) = self.target {
-            let label = self.repository.of_target(client, &target).await?;
-            return Ok(vec![(orders::Adopt { target_key: Some(target), ..orders::Adopt::default() }, label)]);
-        }
-        let served = served(client, screen).await?;
-        let keys = match (self.which.given(), unnamed) {
-            (Some(key), _) => {
-                self.repository.check(&served, &format!("the partition {key}"), Some(key))?;
-                vec![key.to_owned()]
-            }
-            (None, Unnamed::All) => self.repository.with_accesses(&served)?,
-            (None, Unnamed::OfCheckout) => vec![self.repository.to_adopt(&served)?],
+        let (key, with_versions) = if let Some(key) = self.named_partition(&served)? {
+            (key.clone(), vec![key])
+        } else {
+            let key = self.repository.to_adopt(&served)?;
+            let on_branch = served.on_branch_of(&key);
+            (key, on_branch)
         };
-        let order = |key: &String| orders::Adopt { partition: Some(key.clone()), ..orders::Adopt::default() };
-        Ok(keys.iter().map(|key| (order(key), served.label(Some(key)))).collect())
+        let (order, label) = order_for_partition(&served, key);
+        Ok(Adoption { order, label, with_versions })
     }
+
+    /// One order for each partition. If the options name nothing, all partitions with accesses count.
+    pub async fn orders(self, client: &Client, screen: &Screen) -> Result<Vec<(orders::Adopt, Label)>, Failure> {
+        if let Some(order) = self.order_for_target(client).await? {
+            return Ok(vec![order]);
+        }
+
+        let served = served(client, screen).await?;
+        let keys = match self.named_partition(&served)? {
+            Some(key) => vec![key],
+            None => self.repository.with_accesses(&served)?,
+        };
+        Ok(keys.into_iter().map(|key| order_for_partition(&served, key)).collect())
+    }
+
+    async fn order_for_target(&self, client: &Client) -> Result<Option<(orders::Adopt, Label)>, Failure> {
+        let Some(target) = &self.target else { return Ok(None) };
+        let label = self.repository.of_target(client, target).await?;
+        Ok(Some((orders::Adopt { target_key: Some(target.clone()), ..orders::Adopt::default() }, label)))
+    }
+
+    fn named_partition(&self, served: &Served) -> Result<Option<String>, Failure> {
+        let Some(key) = self.which.given() else { return Ok(None) };
+        self.repository.check(served, &format!("the partition {key}"), Some(key))?;
+        Ok(Some(key.to_owned()))
+    }
+}
+
+fn order_for_partition(served: &Served, key: String) -> (orders::Adopt, Label) {
+    let label = served.label(Some(&key));
+    (orders::Adopt { partition: Some(key), ..orders::Adopt::default() }, label)
 }
 
 async fn served(client: &Client, screen: &Screen) -> Result<Served, Failure> {
