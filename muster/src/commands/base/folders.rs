@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use deploys::layout::ServiceLayout;
-use model::paths::{SERVICES_FILE, check_prefix, contains, is_ci_file};
+use model::paths::{check_prefix, contains, is_ci_file};
 use serde_json::Value;
 
+use super::survey::services::read_layout;
 use crate::input;
 use crate::remote::git;
 
@@ -70,8 +70,7 @@ impl<'c> Checkout<'c> {
     fn files_with_deploy_keys(&self) -> BTreeSet<String> {
         let mut paths = tracked(self.root, &["grep", "-zIliE", DEPLOY_KEYS], DEPLOY_FILES);
         // The team may have declared other keys, or files without an extension.
-        let layout = input::unicode(&self.root.join(SERVICES_FILE)).ok().and_then(|text| ServiceLayout::parse(&text).ok());
-        if let Some(layout) = layout {
+        if let Ok(Some(layout)) = read_layout(self.root) {
             paths.extend(tracked(self.root, &["ls-files", "-z"], WITHOUT_TOOLS).into_iter().filter(|path| layout.declared(path).is_some()));
         }
 

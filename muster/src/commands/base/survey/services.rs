@@ -44,7 +44,7 @@ fn table(root: &Path, layout: Option<ServiceLayout>) -> Table {
 }
 
 /// Reads the layout file as the server does. `None`: the checkout has none.
-fn read_layout(root: &Path) -> Result<Option<ServiceLayout>, String> {
+pub fn read_layout(root: &Path) -> Result<Option<ServiceLayout>, String> {
     let path = root.join(SERVICES_FILE);
     match path.symlink_metadata() {
         Err(_) if root.join(MISNAMED_FILE).exists() => Err(Unusable::Misnamed.in_words()),
