@@ -99,8 +99,7 @@ pub async fn later_keys(relay: &Relay, partition: &Partition, head: &str, change
     let old = read_file(project.at(&*relay.forge, commit), path_at(&present, path, commit)).await?;
     let new = read_file(project.at(&*relay.forge, head), path).await?;
     let (EarlierFile::Text(old), EarlierFile::Text(new)) = (old, new) else { return Ok(Vec::new()) };
-    let layout = partition.settings.access_layout();
-    let places = layout.places();
+    let places = partition.settings.places();
     let known: Vec<&edits::Edit> =
         present.iter().filter(|row| row.operation_id.is_some() || is_own(row)).filter_map(|row| row.place.as_ref()).collect();
     let mut keys = differing::keys(path, file.edit.format, &old, &new);

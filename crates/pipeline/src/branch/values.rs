@@ -148,8 +148,7 @@ impl<'r> Recorder<'r> {
         if paths.is_empty() || pass != Pass::Head && !moved.is_complete {
             return Ok(());
         }
-        let layout = partition.settings.access_layout();
-        let places = layout.places();
+        let places = partition.settings.places();
         let line = Line::of(moved);
         for _ in 0..ATTEMPTS {
             let Stored { read_rows, rows, mut present } = Stored::read(&relay.store, partition, &paths).await?;

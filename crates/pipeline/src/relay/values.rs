@@ -34,8 +34,7 @@ impl Relay {
             return Ok(proposed);
         }
         let Some(partition) = partitions::partition(&self.store, key).await? else { return Ok(Vec::new()) };
-        let layout = partition.settings.access_layout();
-        let places = layout.places();
+        let places = partition.settings.places();
         let patterns = &partition.settings.secrets;
         let edits = proposed
             .iter()

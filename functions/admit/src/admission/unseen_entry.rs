@@ -102,8 +102,7 @@ async fn searched<'p>(store: &Store, members: &[Member], open: &'p [Partition]) 
     let homes = BTreeMap::from_iter(targets::partitions_of(store, &Vec::from_iter(&wanted)).await?);
     let mut all = Vec::new();
     for partition in open {
-        let layout = partition.settings.access_layout();
-        let places = layout.places();
+        let places = partition.settings.places();
         let may_have =
             |target: &&TargetKey| homes.get(*target).map_or_else(|| places.can_have(target.as_str()), |home| *home == partition.key);
         all.extend(wanted.iter().filter(may_have).map(|target| (target.clone(), partition)));
@@ -210,8 +209,7 @@ async fn granted_in_unread_files(store: &Store, members: &[Member], open: &[Part
 
     for Partition { settings, .. } in open {
         let rows = unread::of_branch(store, &settings.project, &settings.target_branch).await?;
-        let layout = settings.access_layout();
-        let places = layout.places();
+        let places = settings.places();
         let paths = rows.iter().filter(|row| row.last_error.is_none()).flat_map(|row| row.work.paths());
         for path in paths.filter(|path| places.is_source(path, None)) {
             match places.target_of_path(path).and_then(|name| TargetKey::parse(name).ok()) {

@@ -93,8 +93,7 @@ async fn changes(relay: &Relay, plan: &Plan, mut members: Members) -> Result<Opt
     let settings = &plan.partition.settings;
     let project = ProjectRef::of(settings);
     let start_sha = relay.forge.target_head(&project).await?;
-    let layout = settings.access_layout();
-    let places = layout.places();
+    let places = settings.places();
     let scope = DraftScope {
         batch: None,
         partition: &plan.partition.key,

@@ -45,9 +45,8 @@ pub async fn value(relay: &Relay, mut fields: Fields, caller: Option<&Identity>)
         Ok(found) => found,
         Err(refusal) => return Ok(refusal),
     };
-    let layout = found.settings.access_layout();
     let project = ProjectRef::of(&found.settings);
-    let places = layout.places();
+    let places = found.settings.places();
     let members = vec![(OperationId::new(), Change::of(Action::Change, Writes::of_edits(vec![file.clone()])))];
     let read = match pipeline::branch::follow_files(relay, &project, &[path.clone()].into()).await {
         Ok(head) => base(project.at(&*relay.forge, &head), &places, &members).await.map(|mut files| (head, files.remove(path))),

@@ -120,17 +120,17 @@ async fn trial(
     let mut refused = pipeline::rollback::prepare(relay, &partition.key, &project, &mut members).await?;
     let mut warnings = Vec::new();
     if refused.is_empty() {
-        let layout = partition.settings.access_layout();
         let at = project.at(&*relay.forge, &head);
         let settings = &partition.settings;
-        let (files, rendered) = first_rendering(at, &layout.places(), &members, &settings.allowed_prefixes, &settings.secrets).await?;
+        let places = settings.places();
+        let (files, rendered) = first_rendering(at, &places, &members, &settings.allowed_prefixes, &settings.secrets).await?;
         refused = rendered.expelled;
         if refused.is_empty() {
             let scope = DraftScope {
                 batch: None,
                 partition: &partition.key,
                 project: &project,
-                places: &layout.places(),
+                places: &places,
                 allowed_prefixes: &settings.allowed_prefixes,
                 secrets: &settings.secrets,
             };
@@ -139,9 +139,7 @@ async fn trial(
 
         for file in members.iter().flat_map(|(_, change)| change.edits()) {
             let text = files.get(&file.path).and_then(|found| found.text.as_ref()?.as_deref().ok());
-            warnings.extend(
-                text.and_then(|text| flux_warning(&File::new(&file.path, text, &layout.places(), &settings.secrets, None), &file.edit)),
-            );
+            warnings.extend(text.and_then(|text| flux_warning(&File::new(&file.path, text, &places, &settings.secrets, None), &file.edit)));
         }
     }
     let plan_again = !refused.is_empty() && knows_more_of_locks;

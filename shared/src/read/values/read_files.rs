@@ -42,9 +42,9 @@ pub async fn first_forbidden(
             let owner = open.iter().find(|one| is_on_branch(&one.key) && is_allowed(path, &one.settings.allowed_prefixes));
             let Some(owner) = owner else { return false };
 
-            let layout = owner.settings.access_layout();
+            let places = owner.settings.places();
             let mut conditions = change.expects().iter().filter(|file| file.path == path);
-            let is_access = conditions.any(|file| layout.places().touches_access(path, Some(&file.edit)));
+            let is_access = conditions.any(|file| places.touches_access(path, Some(&file.edit)));
             let act = if is_access { Act::ReadAccessInFile } else { Act::ReadValue };
 
             // As in `GET /values`, the target of a change of the file counts too.

@@ -132,8 +132,7 @@ impl Search<'_> {
     fn temporary_path(&self, path: &str) -> String {
         let suffix = temporary_suffix(self.comparison.after);
         for partition in self.partitions {
-            let layout = partition.settings.access_layout();
-            let places = layout.places();
+            let places = partition.settings.places();
             let Some(target) = places.target_of_path(path) else { continue };
 
             for (end, _) in path.char_indices().rev() {

@@ -110,8 +110,7 @@ pub(in crate::branch) async fn deploy_files(
             files.insert(prefix.to_owned(), None);
         }
     }
-    let layout = partition.settings.access_layout();
-    let places = layout.places();
+    let places = partition.settings.places();
     files.retain(|path, _| {
         is_allowed(path, prefixes) && (known.contains(path) || deployed::may_have_keys(&places, services.as_ref(), path))
     });
@@ -156,8 +155,7 @@ impl Recorder<'_> {
     pub(super) async fn first_values(&mut self, partition: &Partition, paths: &BTreeSet<&str>) -> Result<Option<RecordFound>, EffectError> {
         let store = &self.relay.store;
         let head = self.moved.head;
-        let layout = partition.settings.access_layout();
-        let places = layout.places();
+        let places = partition.settings.places();
         let services = layout::stored(store, self.moved.project).await?.and_then(|stored| stored.layout);
         let is_wanted = |path: &&&str| {
             is_allowed(path, &partition.settings.allowed_prefixes) && deployed::may_have_keys(&places, services.as_ref(), path)
