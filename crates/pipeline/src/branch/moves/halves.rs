@@ -24,7 +24,8 @@ impl Search<'_> {
     pub(super) async fn complete_halves(&mut self) -> Result<Vec<u64>, EffectError> {
         let mut own = std::mem::take(&mut self.left);
         own.deleted.retain(|path, _| self.is_owned(path));
-        own.added.retain(|path, _| self.is_owned(path));
+        // The rows of the new commits store the halves of the added files, with the content that each had as a copy.
+        own.added.retain(|path, _| self.is_owned(path) && self.comparison.passed.is_none());
         if own.deleted.is_empty() && own.added.is_empty() && self.rows.is_empty() {
             return Ok(Vec::new());
         }

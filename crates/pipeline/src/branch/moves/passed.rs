@@ -5,15 +5,17 @@
 
 use std::collections::BTreeSet;
 
-use shared::read::moves as stored;
+use shared::StoreError;
+use shared::read::moves::{self as stored, FileMove};
 use shared::read::sweep::branches::RecentBatch;
+use shared::store::Store;
 
 use super::with_moved_contents;
 use crate::contents::file_ids;
 use crate::forge::{FileDifference, ProjectRef};
 use crate::relay::{EffectError, Relay};
 
-/// The files that the batch has created, and the added files that they may have become. No stored move names one of them.
+/// The files that the batch has created, and the added files that they may have become. Files with a stored move are left out.
 pub(super) async fn unsearched_files(
     relay: &Relay,
     project: &ProjectRef,
@@ -21,11 +23,7 @@ pub(super) async fn unsearched_files(
     files: &[FileDifference],
 ) -> Result<Vec<FileDifference>, EffectError> {
     let Some(start) = &batch.start_sha else { return Ok(Vec::new()) };
-    let paths: BTreeSet<&str> = files.iter().map(|file| file.path.as_str()).collect();
-    let mut moves = stored::from_paths(&relay.store, &project.path, &project.target_branch, &paths).await?;
-    moves.extend(stored::to_paths(&relay.store, &project.path, &project.target_branch, &paths).await?);
-    moves.retain(|found| found.found_at >= batch.created_at);
-    let named: BTreeSet<&String> = moves.iter().flat_map(|found| [&found.from, &found.to]).collect();
+    let named = moved_paths(&relay.store, project, batch, files).await?;
 
     let deleted = files.iter().filter(|file| file.after.is_none());
     let mut gone: Vec<&FileDifference> = deleted.chain(with_moved_contents(files)).filter(|file| !named.contains(&file.path)).collect();
@@ -38,4 +36,21 @@ pub(super) async fn unsearched_files(
 
     let added = files.iter().filter(|file| file.before.is_none() && !named.contains(&file.path));
     Ok(added.chain(gone).cloned().collect())
+}
+
+/// The paths that files of the merge have left or may have left, and the paths at which they have surely arrived.
+async fn moved_paths(
+    store: &Store,
+    project: &ProjectRef,
+    batch: &RecentBatch,
+    files: &[FileDifference],
+) -> Result<BTreeSet<String>, StoreError> {
+    let paths: BTreeSet<&str> = files.iter().filter(|file| file.before.is_some()).map(|file| file.path.as_str()).collect();
+    let is_new = |found: &FileMove| found.found_at >= batch.created_at;
+
+    let departures = stored::from_paths(store, &project.path, &project.target_branch, &paths).await?;
+    let chains = stored::onwards(store, &project.path, &project.target_branch, &paths).await?;
+    let left = departures.into_iter().filter(is_new).map(|found| found.from);
+    let reached = chains.into_values().filter(|chain| is_new(&chain[0])).flatten().map(|found| found.to);
+    Ok(left.chain(reached).collect())
 }

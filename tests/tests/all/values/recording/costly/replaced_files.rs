@@ -118,23 +118,27 @@ async fn moves(journey: &Journey) -> Vec<String> {
 async fn a_file_of_a_removed_merge_moves_once() {
     let renamed = "access/till/third.yaml";
     let till = service("till", "v1");
-    for story in ["amended", "read in between", "rebased"] {
+    for story in ["amended", "read in between", "rebased", "renamed twice", "beside a deletion"] {
         let journey = without_unread_merge().await;
+        let mut deleted = None;
         match story {
             "read in between" => follow_all(&journey.relay).await,
-            "rebased" => push(&journey, &[(THIRD, &till)]).await,
+            "rebased" | "renamed twice" => {
+                let first = if story == "rebased" { THIRD } else { "access/first/third.yaml" };
+                push(&journey, &[(first, &till)]).await;
+                deleted = Some((first, None));
+            }
+            "beside a deletion" => deleted = Some((SHOP, None)),
             _ => {}
         }
-        if story == "rebased" {
-            commit(&journey, &[(THIRD, None), (renamed, Some(&till))]).await;
-        } else {
-            push(&journey, &[(renamed, &till)]).await;
-        }
-        assert_eq!(moves(&journey).await, [format!("{THIRD} has moved to {renamed}")], "{story}");
+        let files: Vec<_> = deleted.into_iter().chain([(renamed, Some(till.as_str()))]).collect();
+        commit(&journey, &files).await;
+        let found = moves(&journey).await;
+        assert_eq!(found.iter().filter(|words| **words == format!("{THIRD} has moved to {renamed}")).count(), 1, "{story}: {found:?}");
 
         // Each read compares the removed merge again.
         push(&journey, &[(renamed, &service("till", "v2"))]).await;
-        assert_eq!(moves(&journey).await.len(), 1, "{story}");
+        assert_eq!(moves(&journey).await, found, "{story}");
         assert_eq!(tags(&journey, renamed).await, ["v1 v2"], "{story}");
         assert!(is_late(&journey, 299, renamed).await, "{story}");
         journey.world.assert_invariants().await;
@@ -150,6 +154,19 @@ async fn a_removed_merge_repeats_no_move_of_an_older_file() {
     assert_eq!(moves(&journey).await, [format!("{SHOP} has moved to {renamed}")]);
     assert_eq!(tags(&journey, renamed).await, ["v40 v100"]);
     journey.world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn a_removed_merge_does_not_hide_an_edited_copy() {
+    let journey = without_unread_merge().await;
+    let copy = "access/fax/shop.yaml";
+    push(&journey, &[(copy, &service("fax", "v100"))]).await;
+    follow_all(&journey.relay).await;
+    push(&journey, &[(copy, &format!("{}zone: eu\n", service("fax", "v100")))]).await;
+    follow_all(&journey.relay).await;
+    commit(&journey, &[(SHOP, None)]).await;
+
+    assert_eq!(moves(&journey).await, [format!("{SHOP} has moved to {copy}")]);
 }
 
 #[tokio::test]
