@@ -1,5 +1,6 @@
 //! Finds out whether the places of a change have got other values on the target branch, and by whose commit.
 
+mod batches;
 mod line;
 mod moved;
 mod stored;
@@ -8,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use edits::{Action, Edit, Refusal};
 use model::decide::claim::render::Members;
+use model::ids::BatchId;
 use model::moment::Moment;
 use model::request::{Change, blob_id};
 use serde_json::{Value, json};
@@ -52,6 +54,8 @@ pub struct History<'h> {
     ours: BTreeSet<String>,
     /// The heads of batches that are not listed yet, each with the token of its batch.
     heads: BTreeMap<String, String>,
+    /// The start and the head of each merged batch.
+    merged: BTreeMap<BatchId, [String; 2]>,
     /// The former heads that only the commits of Muster have followed.
     before_own_commits: BTreeSet<String>,
     /// The commits that follow those in `starts`.
@@ -74,6 +78,7 @@ impl<'h> History<'h> {
     pub fn new(relay: &'h Relay, project: &'h ProjectRef, head: &'h str, members: &Members, batches: Vec<OwnCommits>) -> Self {
         let heads = batches.iter().filter_map(|batch| Some((batch.head_sha.clone()?, batch.token.hex()))).collect();
         let known = batches.iter().filter_map(|batch| batch.merge_sha.clone()).collect();
+        let merged = batches.iter().filter_map(batches::ends_if_merged).collect();
         let ours = batches.into_iter().flat_map(|batch| batch.merge_sha.into_iter().chain(batch.head_sha)).collect();
         let mut edits = BTreeMap::<String, Vec<Edit>>::new();
         for (_, change) in members.iter().filter(|(_, change)| change.sets_values()) {
@@ -96,6 +101,7 @@ impl<'h> History<'h> {
             known,
             ours,
             heads,
+            merged,
             before_own_commits: BTreeSet::new(),
             commits: BTreeMap::new(),
             starts: BTreeSet::new(),
@@ -220,6 +226,9 @@ impl<'h> History<'h> {
             // After a rebase, old commits look like new ones. So only the two ends count.
             self.find_in_removed(since, path).await?;
             if !self.has_changed(since, path, change).await? {
+                return Ok(None);
+            }
+            if self.has_gap && self.is_changed_by_batches(since, path, change).await? {
                 return Ok(None);
             }
             return self.changer_between(since, self.head, path, change).await;

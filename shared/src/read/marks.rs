@@ -93,7 +93,7 @@ const LIST_REPLACED: &str = "/* marks.list_replaced */ \
     SELECT DISTINCT operation_id FROM place_mark FORCE INDEX (idx_may_return) WHERE may_return = 1 AND partition_key = ?";
 
 const READ_OWN_COMMITS: &str = sql!(
-    "/* marks.read_own_commits */ SELECT batch.merge_sha, batch.head_sha, batch.claim_token AS token \
+    "/* marks.read_own_commits */ SELECT batch.id, batch.start_sha, batch.merge_sha, batch.head_sha, batch.claim_token AS token \
     FROM merge_batch batch FORCE INDEX (idx_status_updated) \
     STRAIGHT_JOIN merge_partition settings FORCE INDEX (PRIMARY) ON settings.partition_key = batch.partition_key \
     WHERE batch.status IN ({BatchStatus::Running}, {BatchStatus::Succeeded}, {BatchStatus::Failed}, {BatchStatus::Blocked}) \
@@ -152,6 +152,8 @@ pub async fn replaced(store: &Store, partition: &PartitionKey) -> Result<Vec<Ope
 /// The commits of one batch.
 #[derive(Debug, FromRow)]
 pub struct OwnCommits {
+    pub id: BatchId,
+    pub start_sha: Option<String>,
     pub merge_sha: Option<String>,
     pub head_sha: Option<String>,
     pub token: ClaimToken,

@@ -6,11 +6,14 @@ mod costly {
     mod rewrites;
 }
 
-use local::gitlab::Fault;
+use std::time::Duration;
+
+use local::gitlab::{Fault, PipelinePlan, PipelineStatus};
 use muster_tests::journey::Journey;
 use muster_tests::*;
 use pipeline::branch;
 use pipeline::forge::ProjectRef;
+use pipeline::settlement::Progress;
 use shared::transactions::sweep::advance_branch::AdvanceBranch;
 use shared::transactions::sweep::note_branch::{BranchNote, NoteBranch};
 
@@ -95,4 +98,31 @@ async fn after_more_commits_than_a_list_has_the_reader_says_so_and_keeps_only_th
     let head = follow(&journey).await;
     assert_eq!(branch::commits_after(&journey.relay, &main_branch(), &before).await.expect("commits"), [(head, vec![before])]);
     assert_eq!(journey.world.count("branch_commit").await, 1_000);
+}
+
+#[tokio::test]
+async fn without_a_list_of_commits_only_a_person_stops_the_next_build() {
+    for (hand_edit, end) in [(None, "MERGED"), (Some(("v41", "two")), "MERGED"), (Some(("hotfix", "one")), "REJECTED changed_by_others")] {
+        let journey = shop().await;
+        let first = sent(&journey, job(41, &[("tag", "v41")])).await;
+        journey.forge.set_pipeline(PipelinePlan::Hang);
+        let batch = journey.claimed().await;
+        journey.armed(batch).await;
+        let second = sent(&journey, job(42, &[("tag", "v42")])).await;
+
+        let start = follow(&journey).await;
+        journey.forge.inject(Fault::broken("GET", &format!("ref_name={start}..")).times(1_000));
+        let pipeline = deadline::until("a pipeline", async || journey.forge.merge_requests().pop()?.pipeline).await;
+        journey.forge.end_pipeline(pipeline.id, PipelineStatus::Success);
+        journey.forge.set_pipeline(PipelinePlan::pass(Duration::ZERO));
+        journey.settle_until(batch, Progress::Succeeded).await;
+        if let Some((tag, replicas)) = hand_edit {
+            by_hand(&journey, "main", &text(tag, replicas)).await;
+        }
+        deadline::until("a read without the list", async || branch::follow(&journey.relay, &main_branch()).await.ok()).await;
+        assert_eq!(skips(&journey).await.len(), 1);
+
+        assert_ends(&journey, &first, "MERGED").await;
+        assert_ends(&journey, &second, end).await;
+    }
 }
