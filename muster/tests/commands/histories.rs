@@ -158,6 +158,14 @@ fn a_few_histories_keep_the_promises() {
     check_seeds(FEW_SEEDS);
 }
 
+/// The second grant waits until Muster has read the move and the deletion, and is then REJECTED.
+#[test]
+fn a_rejected_grant_takes_no_expiry_from_a_file_that_comes_back() {
+    let story = "grant web ann writer for; open; pass; open; move web; delete web; grant web ann writer keep; open; restore; rest";
+    let played = play(&read_story(story));
+    assert!(played.fault.is_none(), "{}", played.report("this story"));
+}
+
 #[test]
 #[ignore = "long: `make histories`"]
 fn many_histories_keep_the_promises() {

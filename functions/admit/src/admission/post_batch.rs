@@ -188,7 +188,7 @@ async fn repeat_after_read(
 
     let is_refused = |at: usize| !matches!(&outcomes[at], Ok(Ok(outcome)) if outcome.is_recorded());
     let read = with_earlier_refusals(&read, |at| access_of(&members[at].request), is_refused);
-    let repeated: Vec<Member> = read.iter().map(|at| members[*at].clone()).collect();
+    let repeated: Vec<Member> = read.iter().map(|at| unseen_entry::member_after_read(members[*at].clone())).collect();
     let again = admit_within(state, until, &repeated, unseen_entry::terms_after_read(state), dry_run).await;
     for (at, outcome) in read.into_iter().zip(again) {
         outcomes[at] = outcome;

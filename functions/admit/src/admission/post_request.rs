@@ -74,7 +74,7 @@ async fn decide(state: &AdmitState, member: Member) -> Result<AdmitOutcome, Prob
     if let Some(problem) = unread.problem(&member) {
         return Err(problem);
     }
-    let admission = admit_one(&state.store, member, unseen_entry::terms_after_read(state));
+    let admission = admit_one(&state.store, unseen_entry::member_after_read(member), unseen_entry::terms_after_read(state));
     tokio::time::timeout_at(deadline.into(), Box::pin(admission)).await.map_err(|_| problems::cut_off())?.map_err(problems::store)
 }
 

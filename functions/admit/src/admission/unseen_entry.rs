@@ -38,6 +38,11 @@ pub(crate) fn may_explain(state: &AdmitState, member: &Member, outcome: &AdmitOu
     is_unknown && state.rounds.is_some()
 }
 
+/// The member of the second admission. The ids give the order of an access's requests, so its id must follow those of the read.
+pub(crate) fn member_after_read(member: Member) -> Member {
+    Member { operation: OperationId::new(), ..member }
+}
+
 /// The terms of the second admission.
 pub(crate) fn terms_after_read(state: &AdmitState) -> Terms {
     Terms { doubts_stored_names: false, ..state.admissions.terms() }

@@ -9,7 +9,7 @@ use muster_tests::{begin_fail, fail, revoke, with_role, withdraw};
 use pipeline::branch::follow_all;
 use shared::transactions::admit::{Admissions, Terms};
 
-use super::costly::by_hand::{adopted, edit};
+use super::costly::by_hand::{adopted, edit, team};
 use super::*;
 use crate::http::{ALICE, Api, event};
 
@@ -221,4 +221,33 @@ async fn items_that_wait_for_a_read_of_the_branch_keep_their_order() {
 
     assert_eq!(send(&api, &case).await, first);
     assert_eq!(journey.binding_of("ann", "core").await, "ACTIVE");
+}
+
+#[tokio::test]
+async fn a_request_that_waits_for_a_read_is_listed_after_the_edits_of_that_read() {
+    for is_batch_call in [true, false] {
+        let journey = adopted("ben: reader").await;
+        push(&journey, &[(CORE, &team("ann: reader, ben: reader"))]).await;
+        let (runner, mut asked) = tokio::sync::mpsc::channel(8);
+        let mut api = Api::of(&journey.world);
+        api.state.rounds = Some(Arc::new(Rounds::within(runner)));
+
+        let mut body = json!({ "subject_id": "ann", "target_key": "core", "action": "revoke" });
+        let sending = async {
+            if is_batch_call {
+                body["idempotency_key"] = json!("leaver");
+                api.send(&event(ALICE, "POST", "/requests/batch", "", Some(&json!({ "requests": [body] }).to_string()))).await
+            } else {
+                api.post(ALICE, "leaver", &body).await
+            }
+        };
+        let reading = async {
+            within("the call for a round", asked.recv()).await;
+            follow_all(&journey.relay).await;
+        };
+        let (answer, ()) = tokio::join!(sending, reading);
+
+        let by_id = "SELECT requested_by = 'muster:branch' FROM operation WHERE subject_id = 'ann' ORDER BY operation_id";
+        assert_eq!(journey.world.rows::<bool>(by_id, ()).await, [true, false], "{answer:?}");
+    }
 }

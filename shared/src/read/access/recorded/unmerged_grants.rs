@@ -12,17 +12,17 @@ use crate::error::StoreError;
 use crate::sql::sql;
 use crate::store::Store;
 
+/// They are all older than the last request, although a grant that was admitted beside a read of the branch can have a lower id.
 const LIST_LAST_MERGED: &str = sql!(
     "/* recorded.list_last_merged */ SELECT merged.operation_id, merged.action, merged.expires_at \
     FROM operation merged FORCE INDEX (idx_subject_target) \
-    WHERE merged.subject_id = ? AND merged.target_key = ? AND merged.operation_id < ? \
+    WHERE merged.subject_id = ? AND merged.target_key = ? \
         AND merged.action <> {Action::Change} AND merged.status = {OperationStatus::Merged} ORDER BY merged.operation_id DESC LIMIT 2"
 );
 
 /// The access as it was before these grants. `None`: no revoke and no commit has ended it.
 pub(super) async fn before(store: &Store, row: &AccessRow) -> Result<Option<AccessRow>, StoreError> {
-    let merged: Vec<(OperationId, Action, Option<Moment>)> =
-        store.rows(LIST_LAST_MERGED, (&row.subject_id, &row.target_key, &row.last_request)).await?;
+    let merged: Vec<(OperationId, Action, Option<Moment>)> = store.rows(LIST_LAST_MERGED, (&row.subject_id, &row.target_key)).await?;
     let (last, grant, expires_at) = match &merged[..] {
         [(revoke, Action::Revoke, _), (grant, Action::Grant, expires_at)] => (revoke, Some(grant), *expires_at),
         [(revoke, Action::Revoke, _), ..] => (revoke, None, None),
