@@ -137,6 +137,7 @@ impl Unpaired {
     pub fn continue_with(&mut self, mut later: Self) -> Vec<Move> {
         // A file that comes back is no copy. If several equal files are new and one goes, none of them is its copy.
         later.added.retain(|path, _| self.deleted.remove(path).is_none());
+        let (contested, clear) = self.contested(&later);
         let mut moves = Vec::new();
         let mut copies = Self { deleted: later.deleted, added: std::mem::take(&mut self.added) };
         let own: BTreeSet<String> = copies.deleted.keys().filter_map(|path| copies.added.remove(path)).collect();
@@ -149,7 +150,21 @@ impl Unpaired {
         let copied: BTreeSet<&String> = self.added.values().collect();
         copies.added.retain(|_, id| !copied.contains(id));
         self.added.extend(copies.added);
+        moves.retain(|found| !contested.contains(&found.0) || clear.contains(found));
         moves
+    }
+
+    /// If equal files have gone and come without a clear pair, a later commit does not end that doubt.
+    /// Returns the deleted files with such a content, and those of their moves that the paths make clear.
+    fn contested(&self, later: &Self) -> (BTreeSet<String>, Vec<Move>) {
+        let deleted: BTreeSet<&String> = self.deleted.values().collect();
+        let contents: BTreeSet<&String> = self.added.values().filter(|id| deleted.contains(id)).collect();
+
+        let mut all = self.clone();
+        all.deleted.extend(later.deleted.clone());
+        all.added.extend(later.added.clone());
+        all.deleted.retain(|_, id| contents.contains(id));
+        (all.deleted.keys().cloned().collect(), all.take_equal())
     }
 
     fn remove(&mut self, moves: &[Move]) {
@@ -212,6 +227,10 @@ mod tests {
             ("+a=x +b=x | -a=x", ""),
             ("-a=x | -b=x | +b=x", ""),
             ("-a=xyz | +b=xyw", ""),
+            ("-a=x -b=x +c=x | -d=x", "a?c b?c"),
+            ("-a=x +b=x +c=x | +d=x", "a?b a?c"),
+            ("-a=x +b=x +c=x | -d=y | +e=y", "a?b a?c d>e"),
+            ("+b=x +c=x | -p/a=x | +q/a=x", "p/a>q/a"),
         ] {
             assert_eq!(moves_in(commits), expected, "{commits}");
         }

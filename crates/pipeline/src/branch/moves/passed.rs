@@ -5,6 +5,7 @@
 
 use std::collections::BTreeSet;
 
+use model::state::MoveEvidence;
 use shared::StoreError;
 use shared::read::moves::{self as stored, FileMove};
 use shared::read::sweep::branches::RecentBatch;
@@ -38,7 +39,7 @@ pub(super) async fn unsearched_files(
     Ok(added.chain(gone).cloned().collect())
 }
 
-/// The paths that files of the merge have left or may have left, and the paths at which they have surely arrived.
+/// The paths that files of the merge have left or may have left, and the paths at which they have arrived.
 async fn moved_paths(
     store: &Store,
     project: &ProjectRef,
@@ -50,7 +51,13 @@ async fn moved_paths(
 
     let departures = stored::from_paths(store, &project.path, &project.target_branch, &paths).await?;
     let chains = stored::onwards(store, &project.path, &project.target_branch, &paths).await?;
-    let left = departures.into_iter().filter(is_new).map(|found| found.from);
-    let reached = chains.into_values().filter(|chain| is_new(&chain[0])).flatten().map(|found| found.to);
-    Ok(left.chain(reached).collect())
+    let mut named: BTreeSet<String> = chains.into_values().filter(|chain| is_new(&chain[0])).flatten().map(|found| found.to).collect();
+    for found in departures.into_iter().filter(is_new) {
+        named.insert(found.from);
+        // Other files fit this path as well. The search does not see them, so it would take the batch's file for the only one.
+        if found.evidence == MoveEvidence::SeveralFiles {
+            named.insert(found.to);
+        }
+    }
+    Ok(named)
 }

@@ -96,15 +96,19 @@ async fn a_swap_counts_once_after_a_force_push_has_removed_an_unread_merge() {
     }
 }
 
-/// The build 300 creates `THIRD`. A force-push removes its merge before Muster has read it.
 async fn without_unread_merge() -> Journey {
     let (journey, ..) = two_services().await;
+    remove_unread_merge(&journey).await;
+    journey
+}
+
+/// The build 300 creates `THIRD`. A force-push removes its merge before Muster has read it.
+async fn remove_unread_merge(journey: &Journey) {
     let before = journey.forge.git(&["rev-parse", "main"]).expect("a head");
     let files = json!([{ "path": THIRD, "content": service("till", "v1") }]);
     let creation = request(&json!({ "subject_id": "till", "action": "change", "change": { "files": files } }));
-    landed(&journey, Request { sequence: Some(300), order: build(300, THIRD).order, ..creation }).await;
+    landed(journey, Request { sequence: Some(300), order: build(300, THIRD).order, ..creation }).await;
     journey.forge.git(&["update-ref", "refs/heads/main", &before]).expect("a force-push");
-    journey
 }
 
 async fn moves(journey: &Journey) -> Vec<String> {
@@ -143,6 +147,21 @@ async fn a_file_of_a_removed_merge_moves_once() {
         assert!(is_late(&journey, 299, renamed).await, "{story}");
         journey.world.assert_invariants().await;
     }
+}
+
+#[tokio::test]
+async fn a_file_of_a_removed_merge_does_not_move_to_a_path_that_other_files_fit_as_well() {
+    let [east, west, all] = ["access/east/till.yaml", "access/west/till.yaml", "access/all/till.yaml"];
+    let till = service("till", "v1");
+    let journey = shop().await;
+    push(&journey, &[(east, &till), (west, &till)]).await;
+    follow_all(&journey.relay).await;
+    remove_unread_merge(&journey).await;
+    commit(&journey, &[(east, None), (west, None), (all, Some(&till))]).await;
+
+    assert_eq!(moves(&journey).await, [""; 0]);
+    assert!(!is_late(&journey, 299, all).await);
+    journey.world.assert_invariants().await;
 }
 
 #[tokio::test]
