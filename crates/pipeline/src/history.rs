@@ -19,6 +19,7 @@ use shared::read::moves::FileMove;
 use shared::read::values::current;
 use shared::store::Store;
 
+use self::batches::MergedBatch;
 use crate::forge::trailer::carries;
 use crate::forge::{Commit, Forge, ForgeError, ForgeResult, ProjectRef};
 use crate::past::{Commits, Contents};
@@ -54,8 +55,10 @@ pub struct History<'h> {
     ours: BTreeSet<String>,
     /// The heads of batches that are not listed yet, each with the token of its batch.
     heads: BTreeMap<String, String>,
-    /// The start and the head of each merged batch.
-    merged: BTreeMap<BatchId, [String; 2]>,
+    /// The batches that have merged into this branch.
+    merged: BTreeMap<BatchId, MergedBatch>,
+    /// For each noted head: a time before Muster read it. The head contains each batch that had ended by then.
+    pub noted_after: BTreeMap<String, Moment>,
     /// The former heads that only the commits of Muster have followed.
     before_own_commits: BTreeSet<String>,
     /// The commits that follow those in `starts`.
@@ -78,7 +81,7 @@ impl<'h> History<'h> {
     pub fn new(relay: &'h Relay, project: &'h ProjectRef, head: &'h str, members: &Members, batches: Vec<OwnCommits>) -> Self {
         let heads = batches.iter().filter_map(|batch| Some((batch.head_sha.clone()?, batch.token.hex()))).collect();
         let known = batches.iter().filter_map(|batch| batch.merge_sha.clone()).collect();
-        let merged = batches.iter().filter_map(batches::ends_if_merged).collect();
+        let merged = batches.iter().filter_map(|batch| Some((batch.id, MergedBatch::of(batch, project)?))).collect();
         let ours = batches.into_iter().flat_map(|batch| batch.merge_sha.into_iter().chain(batch.head_sha)).collect();
         let mut edits = BTreeMap::<String, Vec<Edit>>::new();
         for (_, change) in members.iter().filter(|(_, change)| change.sets_values()) {
@@ -102,6 +105,7 @@ impl<'h> History<'h> {
             ours,
             heads,
             merged,
+            noted_after: BTreeMap::new(),
             before_own_commits: BTreeSet::new(),
             commits: BTreeMap::new(),
             starts: BTreeSet::new(),

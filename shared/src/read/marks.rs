@@ -93,7 +93,8 @@ const LIST_REPLACED: &str = "/* marks.list_replaced */ \
     SELECT DISTINCT operation_id FROM place_mark FORCE INDEX (idx_may_return) WHERE may_return = 1 AND partition_key = ?";
 
 const READ_OWN_COMMITS: &str = sql!(
-    "/* marks.read_own_commits */ SELECT batch.id, batch.start_sha, batch.merge_sha, batch.head_sha, batch.claim_token AS token \
+    "/* marks.read_own_commits */ SELECT batch.id, batch.start_sha, batch.merge_sha, batch.head_sha, batch.claim_token AS token, \
+        settings.target_branch, COALESCE(batch.late_merged_at, batch.settled_at) AS ended_at \
     FROM merge_batch batch FORCE INDEX (idx_status_updated) \
     STRAIGHT_JOIN merge_partition settings FORCE INDEX (PRIMARY) ON settings.partition_key = batch.partition_key \
     WHERE batch.status IN ({BatchStatus::Running}, {BatchStatus::Succeeded}, {BatchStatus::Failed}, {BatchStatus::Blocked}) \
@@ -157,6 +158,9 @@ pub struct OwnCommits {
     pub merge_sha: Option<String>,
     pub head_sha: Option<String>,
     pub token: ClaimToken,
+    pub target_branch: String,
+    /// `None` while the batch is active.
+    pub ended_at: Option<Moment>,
 }
 
 /// The commits of the batches that all partitions of a project have had since this time.

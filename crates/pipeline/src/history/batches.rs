@@ -1,18 +1,30 @@
 //! Without a list of commits, the stored commits of the batches still show which values Muster itself has set.
 
-use model::ids::BatchId;
+use model::moment::Moment;
 use model::request::Change;
 use shared::read::marks::OwnCommits;
 
 use super::History;
-use crate::forge::{ForgeError, ForgeResult};
+use crate::forge::{ForgeError, ForgeResult, ProjectRef};
 
 /// Each batch costs up to four calls of the forge.
 const BATCHES_MAX: usize = 50;
 
-pub(super) fn ends_if_merged(batch: &OwnCommits) -> Option<(BatchId, [String; 2])> {
-    batch.merge_sha.as_ref()?;
-    Some((batch.id, [batch.start_sha.clone()?, batch.head_sha.clone()?]))
+#[derive(Clone)]
+pub(super) struct MergedBatch {
+    start: String,
+    head: String,
+    ended_at: Option<Moment>,
+}
+
+impl MergedBatch {
+    /// `None`: the batch has not merged into this branch.
+    pub(super) fn of(batch: &OwnCommits, project: &ProjectRef) -> Option<Self> {
+        if batch.merge_sha.is_none() || batch.target_branch != project.target_branch {
+            return None;
+        }
+        Some(Self { start: batch.start_sha.clone()?, head: batch.head_sha.clone()?, ended_at: batch.ended_at })
+    }
 }
 
 impl History<'_> {
@@ -28,8 +40,10 @@ impl History<'_> {
         let first = self.replaced(since, path, change).await?;
         let mut values = self.replaced(self.head, path, change).await?;
 
-        let newest_first: Vec<[String; 2]> = self.merged.values().rev().take(BATCHES_MAX).cloned().collect();
-        for [start, head] in newest_first {
+        let Some(&noted_after) = self.noted_after.get(since) else { return Ok(false) };
+        let later = self.merged.values().filter(|batch| batch.ended_at.is_none_or(|ended| ended >= noted_after));
+        let newest_first: Vec<MergedBatch> = later.rev().take(BATCHES_MAX).cloned().collect();
+        for MergedBatch { start, head, .. } in newest_first {
             let before = self.replaced(&start, path, change).await?;
             let after = self.replaced(&head, path, change).await?;
             if before == after {

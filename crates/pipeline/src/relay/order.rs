@@ -108,6 +108,12 @@ impl Relay {
         };
         let mut history = History::new(self, project, head, members, ours);
         history.has_gap = position.is_some_and(|position| position.skipped_at >= Some(oldest));
+        for mark in own {
+            if let Some(head) = &mark.head_sha {
+                let noted_after = history.noted_after.entry(head.clone()).or_insert(mark.asked_at);
+                *noted_after = mark.asked_at.max(*noted_after);
+            }
+        }
         history.read_recorded().await?;
         history.read_stored_commits(noted).await?;
         history.follow_returned_files().await?;

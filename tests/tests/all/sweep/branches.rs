@@ -9,15 +9,18 @@ mod costly {
 use std::time::Duration;
 
 use local::gitlab::{Fault, PipelinePlan, PipelineStatus};
-use muster_tests::journey::Journey;
+use model::ids::BatchId;
+use model::request::Request;
+use muster_tests::journey::{Journey, stop_at};
 use muster_tests::*;
 use pipeline::branch;
 use pipeline::forge::ProjectRef;
 use pipeline::settlement::Progress;
+use serde_json::json;
 use shared::transactions::sweep::advance_branch::AdvanceBranch;
 use shared::transactions::sweep::note_branch::{BranchNote, NoteBranch};
 
-use crate::places::push;
+use crate::places::{order, push};
 use crate::values::costly::incidents::{assert_ends, by_hand, sent, shop, text};
 use crate::values::job;
 
@@ -100,6 +103,23 @@ async fn after_more_commits_than_a_list_has_the_reader_says_so_and_keeps_only_th
     assert_eq!(journey.world.count("branch_commit").await, 1_000);
 }
 
+async fn pass_pipeline(journey: &Journey, batch: BatchId) {
+    let pipeline = deadline::until("a pipeline", async || journey.forge.merge_requests().pop()?.pipeline).await;
+    journey.forge.end_pipeline(pipeline.id, PipelineStatus::Success);
+    journey.forge.set_pipeline(PipelinePlan::pass(Duration::ZERO));
+    journey.settle_until(batch, Progress::Succeeded).await;
+}
+
+/// Each list of the commits after `start` fails.
+fn break_list(journey: &Journey, start: &str) {
+    journey.forge.inject(Fault::broken("GET", &format!("ref_name={start}..")).times(1_000));
+}
+
+async fn skip_list(journey: &Journey) {
+    deadline::until("a read without the list", async || branch::follow(&journey.relay, &main_branch()).await.ok()).await;
+    assert_eq!(skips(journey).await.len(), 1);
+}
+
 #[tokio::test]
 async fn without_a_list_of_commits_only_a_person_stops_the_next_build() {
     for (hand_edit, end) in [(None, "MERGED"), (Some(("v41", "two")), "MERGED"), (Some(("hotfix", "one")), "REJECTED changed_by_others")] {
@@ -110,19 +130,60 @@ async fn without_a_list_of_commits_only_a_person_stops_the_next_build() {
         journey.armed(batch).await;
         let second = sent(&journey, job(42, &[("tag", "v42")])).await;
 
-        let start = follow(&journey).await;
-        journey.forge.inject(Fault::broken("GET", &format!("ref_name={start}..")).times(1_000));
-        let pipeline = deadline::until("a pipeline", async || journey.forge.merge_requests().pop()?.pipeline).await;
-        journey.forge.end_pipeline(pipeline.id, PipelineStatus::Success);
-        journey.forge.set_pipeline(PipelinePlan::pass(Duration::ZERO));
-        journey.settle_until(batch, Progress::Succeeded).await;
+        break_list(&journey, &follow(&journey).await);
+        pass_pipeline(&journey, batch).await;
         if let Some((tag, replicas)) = hand_edit {
             by_hand(&journey, "main", &text(tag, replicas)).await;
         }
-        deadline::until("a read without the list", async || branch::follow(&journey.relay, &main_branch()).await.ok()).await;
-        assert_eq!(skips(&journey).await.len(), 1);
+        skip_list(&journey).await;
 
         assert_ends(&journey, &first, "MERGED").await;
         assert_ends(&journey, &second, end).await;
     }
+}
+
+#[tokio::test]
+async fn without_a_list_of_commits_a_batch_of_another_branch_hides_no_person() {
+    let journey = shop().await;
+    git(&journey, &["branch", "staging", "main"]);
+    let staging = json!({ "partition": "staging", "project": "acme/access", "target_branch": "staging", "allowed_prefixes": ["access/"] });
+    assert_eq!(order(&journey, "set_partition", staging).await["outcome"], "done");
+    assert_eq!(order(&journey, "set_target", json!({ "target_key": "staging", "partition": "staging" })).await["outcome"], "done");
+    let waiting = sent(&journey, job(39, &[("tag", "v39")])).await;
+
+    let on_staging = journey.world.admitted(Request { target: target("staging"), ..job(41, &[("tag", "v41")]) }).await;
+    let event = json!({ "partition": "staging" });
+    let round = json!(claim_round::handle(&journey.relay, event, stop_at()).await.expect("a round"));
+    let batch = serde_json::from_value(round["rounds"][0]["batch_id"].clone()).expect("a batch id");
+    journey.settle_until(batch, Progress::Succeeded).await;
+    assert_eq!(journey.status_of(&on_staging).await, "MERGED");
+
+    break_list(&journey, &follow(&journey).await);
+    by_hand(&journey, "main", &text("v41", "one")).await;
+    skip_list(&journey).await;
+    assert_ends(&journey, &waiting, "REJECTED changed_by_others").await;
+}
+
+#[tokio::test]
+async fn without_a_list_of_commits_an_earlier_batch_hides_no_person() {
+    let journey = shop().await;
+    let first = sent(&journey, job(41, &[("tag", "v41")])).await;
+    journey.forge.set_pipeline(PipelinePlan::Hang);
+    let batch = journey.claimed().await;
+    journey.armed(batch).await;
+    // The round of the last change also has this one, and so it reads the first batch.
+    let beside = sent(&journey, job(1, &[("replicas", "two")])).await;
+    let start = follow(&journey).await;
+    pass_pipeline(&journey, batch).await;
+
+    by_hand(&journey, "main", &text("v40", "one")).await;
+    let last = sent(&journey, job(42, &[("tag", "v42")])).await;
+    break_list(&journey, &follow(&journey).await);
+    break_list(&journey, &start);
+    by_hand(&journey, "main", &text("v41", "one")).await;
+    skip_list(&journey).await;
+
+    assert_ends(&journey, &first, "MERGED").await;
+    assert_ends(&journey, &beside, "MERGED").await;
+    assert_ends(&journey, &last, "REJECTED changed_by_others").await;
 }
