@@ -134,7 +134,7 @@ impl Unpaired {
     }
 
     /// Adds the files of a later commit, and takes out the moves that it completes: a copy and a deletion, in any order.
-    pub fn continue_with(&mut self, mut later: Self) -> Vec<Move> {
+    pub fn continue_with(&mut self, mut later: Self) -> Vec<Pair> {
         // A file that comes back is no copy. If several equal files are new and one goes, none of them is its copy.
         later.added.retain(|path, _| self.deleted.remove(path).is_none());
         let (contested, clear) = self.contested(&later);
@@ -150,8 +150,13 @@ impl Unpaired {
         let copied: BTreeSet<&String> = self.added.values().collect();
         copies.added.retain(|_, id| !copied.contains(id));
         self.added.extend(copies.added);
-        moves.retain(|found| !contested.contains(&found.0) || clear.contains(found));
-        moves
+
+        let judged = |found: Move| {
+            let is_clear = !contested.contains(&found.0) || clear.contains(&found);
+            let evidence = if is_clear { MoveEvidence::TwoCommits } else { MoveEvidence::SeveralFiles };
+            Pair { from: found.0, to: found.1, evidence }
+        };
+        moves.into_iter().map(judged).collect()
     }
 
     /// If equal files have gone and come without a clear pair, a later commit does not end that doubt.
@@ -198,7 +203,9 @@ mod tests {
             moves.extend(files.take_edited(&outlines).iter().map(|pair| format!("{}>{}", pair.from, pair.to)));
             let doubtful = files.deleted.keys().flat_map(|old| files.doubtful(old, &outlines));
             moves.extend(doubtful.map(|pair| format!("{}?{}", pair.from, pair.to)));
-            moves.extend(earlier.continue_with(files).iter().map(|(old, new)| format!("{old}>{new}")));
+            for Pair { from, to, evidence } in earlier.continue_with(files) {
+                moves.push(format!("{from}{}{to}", if evidence.is_sure() { '>' } else { '?' }));
+            }
         }
         moves.join(" ")
     }
@@ -227,8 +234,9 @@ mod tests {
             ("+a=x +b=x | -a=x", ""),
             ("-a=x | -b=x | +b=x", ""),
             ("-a=xyz | +b=xyw", ""),
-            ("-a=x -b=x +c=x | -d=x", "a?c b?c"),
-            ("-a=x +b=x +c=x | +d=x", "a?b a?c"),
+            ("-a=x -b=x +c=x | -d=x", "a?c b?c d?c"),
+            ("-a=x +b=x +c=x | +d=x", "a?b a?c a?d"),
+            ("+b=x +c=x | -a=x | +d=x", "a?d"),
             ("-a=x +b=x +c=x | -d=y | +e=y", "a?b a?c d>e"),
             ("+b=x +c=x | -p/a=x | +q/a=x", "p/a>q/a"),
         ] {

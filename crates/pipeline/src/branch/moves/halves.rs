@@ -45,11 +45,16 @@ impl Search<'_> {
         let added_by: BTreeMap<&String, &FileMove> = recent.iter().map(|half| (&half.to, *half)).collect();
         let first = self.rows.len();
         let mut copies = Vec::new();
-        for (from, to) in open.continue_with(own.clone()) {
-            if own.deleted.contains_key(&from) {
-                copies.extend(added_by.get(&to).map(|copy| FileMove { from, ..(*copy).clone() }));
-            } else if let Some(half) = deleted_by.get(&from) {
-                let pair = Pair { from, to, evidence: MoveEvidence::TwoCommits };
+        for pair in open.continue_with(own.clone()) {
+            if own.deleted.contains_key(&pair.from) {
+                let Some(half) = added_by.get(&pair.to) else { continue };
+                let copy = FileMove { from: pair.from, ..(*half).clone() };
+                if pair.evidence.is_sure() {
+                    copies.push(copy);
+                } else {
+                    self.add_copy(copy, half.blob_id.clone(), pair.evidence);
+                }
+            } else if let Some(half) = deleted_by.get(&pair.from) {
                 self.add_row(NewMove { pair, before_sha: half.before_sha.clone(), blob_id: half.blob_id.clone() });
             }
         }

@@ -2,6 +2,7 @@
 
 use model::request::Request;
 use pipeline::branch::follow_all;
+use shared::read::moves as stored;
 use shared::transactions::admit::AdmitOutcome;
 
 use super::moved_files::{STORE, commit, held, hold_in};
@@ -161,6 +162,8 @@ async fn a_file_of_a_removed_merge_does_not_move_to_a_path_that_other_files_fit_
 
     assert_eq!(moves(&journey).await, [""; 0]);
     assert!(!is_late(&journey, 299, all).await);
+    let doubts = stored::from_paths(&journey.relay.store, "acme/access", "main", &[THIRD].into()).await.expect("the database answers");
+    assert_eq!(doubts.iter().map(|doubt| doubt.to.as_str()).collect::<Vec<_>>(), [all]);
     journey.world.assert_invariants().await;
 }
 
