@@ -57,8 +57,8 @@ pub struct History<'h> {
     heads: BTreeMap<String, String>,
     /// The batches that have merged into this branch.
     merged: BTreeMap<BatchId, MergedBatch>,
-    /// For each noted head: a time before Muster read it. The head contains each batch that had ended by then.
-    pub noted_after: BTreeMap<String, Moment>,
+    /// For each noted head: the first admission that has noted it. The head contains the batches that had ended by then.
+    pub noted_at: BTreeMap<String, Moment>,
     /// The former heads that only the commits of Muster have followed.
     before_own_commits: BTreeSet<String>,
     /// The commits that follow those in `starts`.
@@ -105,7 +105,7 @@ impl<'h> History<'h> {
             ours,
             heads,
             merged,
-            noted_after: BTreeMap::new(),
+            noted_at: BTreeMap::new(),
             before_own_commits: BTreeSet::new(),
             commits: BTreeMap::new(),
             starts: BTreeSet::new(),

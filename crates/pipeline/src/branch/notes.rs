@@ -25,6 +25,8 @@ pub(super) struct Evidence<'e> {
     pub recent: &'e [RecentBatch],
     /// When the forge gave the head, by the database's clock.
     pub answered_at: Moment,
+    /// If the list lacks commits: when the stored head was read.
+    pub unlisted_since: Option<Moment>,
 }
 
 impl<'e> Evidence<'e> {
@@ -36,12 +38,12 @@ impl<'e> Evidence<'e> {
         if from != Some(head) {
             // The next read takes this head as older than each change without a note. That can be wrong for one that came during the call.
             meanwhile = branches::unnoted(&relay.store, &project.path, &project.target_branch).await?;
-            meanwhile.retain(|change| self.head_at(change.asked_at, &line) != head);
+            meanwhile.retain(|change| self.head_at(change, &line) != head);
             meanwhile.retain(|change| earlier.iter().all(|known| known.operation_id != change.operation_id));
         }
         let mut groups: BTreeMap<(&str, &PartitionKey), Vec<OperationId>> = BTreeMap::new();
         for change in earlier.iter().chain(&meanwhile) {
-            groups.entry((self.head_at(change.asked_at, &line), &change.partition_key)).or_default().push(change.operation_id.clone());
+            groups.entry((self.head_at(change, &line), &change.partition_key)).or_default().push(change.operation_id.clone());
         }
         for ((noted, partition), operations) in groups {
             let proposed = Box::pin(relay.proposed_over(project.at(&*relay.forge, head), partition, &operations)).await?;
@@ -51,7 +53,8 @@ impl<'e> Evidence<'e> {
     }
 
     /// The newest commit that counts as older than an admission.
-    fn head_at(&self, asked_at: Moment, line: &[&'e Commit]) -> &'e str {
+    fn head_at(&self, change: &Unnoted, line: &[&'e Commit]) -> &'e str {
+        let asked_at = change.asked_at;
         let Some(from) = self.moved.from else { return self.moved.head };
         let is_prompt = self.answered_at <= asked_at.plus_us(PROMPT_US);
         if self.answered_at <= asked_at || is_prompt && line.is_empty() {
@@ -65,6 +68,14 @@ impl<'e> Evidence<'e> {
                 return &commit.id;
             }
         }
-        from
+        self.unlisted_merge_before(change).unwrap_or(from)
+    }
+
+    /// The last merge of the change's own partition before its admission. The database knows it also without a list.
+    fn unlisted_merge_before(&self, change: &Unnoted) -> Option<&'e str> {
+        let unlisted = self.unlisted_since?..=change.asked_at;
+        let merged = self.recent.iter().filter(|batch| batch.partition_key == change.partition_key && batch.merge_sha.is_some());
+        let earlier = merged.filter(|batch| !batch.is_followed && batch.ended_at.is_some_and(|ended_at| unlisted.contains(&ended_at)));
+        earlier.max_by_key(|batch| batch.ended_at)?.merge_sha.as_deref()
     }
 }

@@ -149,7 +149,8 @@ impl<'r> Reading<'r> {
             self.list_commits(&mut moved, start).await?;
         }
 
-        Evidence { moved: &moved, recent: &self.recent, answered_at }.note(relay, &self.unnoted).await?;
+        let unlisted_since = if self.omitted.is_empty() { None } else { Some(position.read_at) };
+        Evidence { moved: &moved, recent: &self.recent, answered_at, unlisted_since }.note(relay, &self.unnoted).await?;
         let has_lost = lost_batches::pause_for(relay, &moved).await?;
         let has_searched = self.search_lost_merges(&moved).await?;
         if !self.omitted.is_empty() {

@@ -40,8 +40,8 @@ impl History<'_> {
         let first = self.replaced(since, path, change).await?;
         let mut values = self.replaced(self.head, path, change).await?;
 
-        let Some(&noted_after) = self.noted_after.get(since) else { return Ok(false) };
-        let later = self.merged.values().filter(|batch| batch.ended_at.is_none_or(|ended| ended >= noted_after));
+        let Some(&noted_at) = self.noted_at.get(since) else { return Ok(false) };
+        let later = self.merged.values().filter(|batch| batch.ended_at.is_none_or(|ended| ended >= noted_at));
         let newest_first: Vec<MergedBatch> = later.rev().take(BATCHES_MAX).cloned().collect();
         for MergedBatch { start, head, .. } in newest_first {
             let before = self.replaced(&start, path, change).await?;

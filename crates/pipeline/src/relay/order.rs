@@ -110,8 +110,8 @@ impl Relay {
         history.has_gap = position.is_some_and(|position| position.skipped_at >= Some(oldest));
         for mark in own {
             if let Some(head) = &mark.head_sha {
-                let noted_after = history.noted_after.entry(head.clone()).or_insert(mark.asked_at);
-                *noted_after = mark.asked_at.max(*noted_after);
+                let noted_at = history.noted_at.entry(head.clone()).or_insert(mark.asked_at);
+                *noted_at = mark.asked_at.min(*noted_at);
             }
         }
         history.read_recorded().await?;

@@ -39,6 +39,7 @@ pub struct Position {
 #[derive(Debug, FromRow)]
 pub struct RecentBatch {
     pub id: BatchId,
+    pub partition_key: PartitionKey,
     pub token: ClaimToken,
     pub created_at: Moment,
     pub start_sha: Option<String>,
@@ -75,7 +76,7 @@ const LIST_COMMITS: &str = "/* branches.list_commits */ SELECT commit_sha, paren
 
 const LIST_RECENT_BATCHES: &str = sql!(
     "/* branches.list_recent_batches */ \
-    SELECT batch.id, batch.claim_token AS token, batch.created_at, batch.start_sha, batch.head_sha, batch.merge_sha, \
+    SELECT batch.id, batch.partition_key, batch.claim_token AS token, batch.created_at, batch.start_sha, batch.head_sha, batch.merge_sha, \
         COALESCE(batch.late_merged_at, batch.settled_at) AS ended_at, \
         EXISTS (SELECT 1 FROM branch_commit seen FORCE INDEX (idx_branch_commit) WHERE seen.commit_sha = batch.merge_sha \
             AND seen.project = settings.project AND seen.target_branch = settings.target_branch) AS is_followed \

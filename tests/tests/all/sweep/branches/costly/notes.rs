@@ -1,20 +1,27 @@
 //! Whether a commit of a person came before or after the admission of a job.
 
+use local::gitlab::PipelinePlan;
 use model::ids::OperationId;
 use muster_tests::journey::{Journey, stop_at};
 use muster_tests::*;
+use pipeline::branch;
 use pipeline::relay::Relay;
 
 use crate::places::push;
-use crate::sweep::branches::follow;
+use crate::sweep::branches::{break_list, follow, main_branch, pass_pipeline, skips};
 use crate::values::costly::incidents::{assert_ends, by_hand, sent, shop, text};
 use crate::values::job;
 
-/// Delivers the hint of `admit` to `settle`, this many seconds after the admission.
-async fn note_after(journey: &Journey, operation: &OperationId, seconds: i64) {
+/// Its clock stands this many seconds after the admission.
+async fn runner_after(journey: &Journey, operation: &OperationId, seconds: i64) -> Relay {
     let moment = "SELECT CONCAT('timestamp = ', UNIX_TIMESTAMP(created_at) + ?) FROM operation WHERE operation_id = ?";
     let clock: String = journey.world.scalar(moment, (seconds, operation)).await;
-    let relay: Relay = journey.runner(|options| options.session.push(clock));
+    journey.runner(|options| options.session.push(clock))
+}
+
+/// Delivers the hint of `admit` to `settle`, this many seconds after the admission.
+async fn note_after(journey: &Journey, operation: &OperationId, seconds: i64) {
+    let relay = runner_after(journey, operation, seconds).await;
     let body = pipeline::outbound::admitted(&partition_key("default"));
     assert_eq!(settle::settle_hints(&relay, vec![settle::Hint { body: &body, id: None }], stop_at()).await, [true]);
     assert_eq!(journey.world.count("place_mark WHERE head_sha IS NULL").await, 0);
@@ -50,4 +57,31 @@ async fn a_late_note_does_not_take_an_earlier_build_for_a_hotfix() {
     push(&journey, &[("notes.txt", "another file")]).await;
     note_after(&journey, &operation, 600).await;
     assert_ends(&journey, &operation, "MERGED").await;
+}
+
+#[tokio::test]
+async fn a_late_note_without_a_list_of_commits_tells_an_earlier_build_from_a_hotfix() {
+    for (has_hotfix, has_neighbour, end) in [(false, false, "MERGED"), (false, true, "MERGED"), (true, false, "REJECTED changed_by_others")]
+    {
+        let journey = shop().await;
+        sent(&journey, job(41, &[("tag", "v41")])).await;
+        journey.forge.set_pipeline(PipelinePlan::Hang);
+        let batch = journey.claimed().await;
+        journey.armed(batch).await;
+        let next = job(42, &[("tag", "v42")]);
+        let early = if has_neighbour { Some(sent(&journey, next.clone()).await) } else { None };
+        break_list(&journey, &follow(&journey).await);
+        pass_pipeline(&journey, batch).await;
+
+        let late = journey.world.admitted(if has_neighbour { job(1, &[("replicas", "two")]) } else { next }).await;
+        if has_hotfix {
+            by_hand(&journey, "main", &text("hotfix", "one")).await;
+        }
+        assert_eq!(skips(&journey).await.len(), 0);
+        let relay = runner_after(&journey, &late, 9).await;
+        deadline::until("a read without the list", async || branch::follow(&relay, &main_branch()).await.ok()).await;
+        assert_eq!(skips(&journey).await.len(), 1);
+
+        assert_ends(&journey, &early.unwrap_or(late), end).await;
+    }
 }
