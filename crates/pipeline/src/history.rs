@@ -232,7 +232,7 @@ impl<'h> History<'h> {
             if !self.has_changed(since, path, change).await? {
                 return Ok(None);
             }
-            if self.has_gap && self.is_changed_by_batches(since, path, change).await? {
+            if self.is_changed_by_batches(since, path, change).await? {
                 return Ok(None);
             }
             return self.changer_between(since, self.head, path, change).await;
@@ -282,8 +282,9 @@ impl<'h> History<'h> {
             let Some(Commit { id, author, parents, committed_at, .. }) = self.commits.get(&line[has]).cloned() else {
                 return Ok(Some(Changer::Unknown));
             };
+            let is_ours = self.ours.contains(&id) || self.is_copy_of_batch([&line[lacks], &id], path, change).await?;
             tip = match parents.get(1) {
-                _ if self.ours.contains(&id) => line[lacks].clone(),
+                _ if is_ours => line[lacks].clone(),
                 // A merge only brought the values in.
                 Some(merged) if self.commits.contains_key(merged) && self.replaced(merged, path, change).await? == now => merged.clone(),
                 _ => return Ok(Some(Changer::Commit { id, author, committed_at })),

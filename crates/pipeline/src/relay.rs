@@ -12,6 +12,7 @@ mod circuit;
 mod comment;
 pub mod description;
 mod draft;
+mod first_runs;
 mod inherited;
 mod mentions;
 mod merge;

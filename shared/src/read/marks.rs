@@ -92,6 +92,8 @@ const READ_HOLDS: &str = select_marks!(
 const LIST_REPLACED: &str = "/* marks.list_replaced */ \
     SELECT DISTINCT operation_id FROM place_mark FORCE INDEX (idx_may_return) WHERE may_return = 1 AND partition_key = ?";
 
+const READ_ADMITTED_AT: &str = "/* marks.read_admitted_at */ SELECT created_at FROM operation WHERE operation_id = ?";
+
 const READ_OWN_COMMITS: &str = sql!(
     "/* marks.read_own_commits */ SELECT batch.id, batch.start_sha, batch.merge_sha, batch.head_sha, batch.claim_token AS token, \
         settings.target_branch, COALESCE(batch.late_merged_at, batch.settled_at) AS ended_at \
@@ -148,6 +150,11 @@ pub async fn holds(store: &Store) -> Result<Vec<Mark>, StoreError> {
 /// The replaced requests whose values may return.
 pub async fn replaced(store: &Store, partition: &PartitionKey) -> Result<Vec<OperationId>, StoreError> {
     store.rows(LIST_REPLACED, (partition,)).await
+}
+
+/// When a request was admitted. Its marks may be deleted already.
+pub async fn admitted_at(store: &Store, operation: &OperationId) -> Result<Option<Moment>, StoreError> {
+    Ok(store.rows(READ_ADMITTED_AT, (operation,)).await?.pop())
 }
 
 /// The commits of one batch.

@@ -1,10 +1,11 @@
-//! Without a list of commits, the stored commits of the batches still show which values Muster itself has set.
+//! Without a list of commits, and after a rebase, the stored commits of the batches still show which values Muster itself has set.
 
 use model::moment::Moment;
 use model::request::Change;
 use shared::read::marks::OwnCommits;
 
 use super::History;
+use crate::forge::trailer::carries;
 use crate::forge::{ForgeError, ForgeResult, ProjectRef};
 
 /// Each batch costs up to four calls of the forge.
@@ -14,16 +15,24 @@ const BATCHES_MAX: usize = 50;
 pub(super) struct MergedBatch {
     start: String,
     head: String,
+    merge: String,
+    token: String,
     ended_at: Option<Moment>,
 }
 
 impl MergedBatch {
     /// `None`: the batch has not merged into this branch.
     pub(super) fn of(batch: &OwnCommits, project: &ProjectRef) -> Option<Self> {
-        if batch.merge_sha.is_none() || batch.target_branch != project.target_branch {
+        if batch.target_branch != project.target_branch {
             return None;
         }
-        Some(Self { start: batch.start_sha.clone()?, head: batch.head_sha.clone()?, ended_at: batch.ended_at })
+        Some(Self {
+            start: batch.start_sha.clone()?,
+            head: batch.head_sha.clone()?,
+            merge: batch.merge_sha.clone()?,
+            token: batch.token.hex(),
+            ended_at: batch.ended_at,
+        })
     }
 }
 
@@ -34,6 +43,26 @@ impl History<'_> {
             Err(ForgeError::NotFound { .. }) => Ok(false),
             result => result,
         }
+    }
+
+    /// Whether a rebase has put this commit in the place of a merged batch, with the same old and new values.
+    /// If the branch still has the merge, a person has repeated the batch, and that is a commit by hand.
+    pub(super) async fn is_copy_of_batch(&mut self, [parent, commit]: [&str; 2], path: &str, change: &Change) -> ForgeResult<bool> {
+        let Some(listed) = self.commits.get(commit) else { return Ok(false) };
+        let batches: Vec<MergedBatch> = self.merged.values().filter(|batch| carries(&listed.message, &batch.token)).cloned().collect();
+        for batch in batches {
+            match self.has_step_of(&batch, [parent, commit], path, change).await {
+                Ok(true) if !self.forge.is_on_target(self.project, &batch.merge).await? => return Ok(true),
+                Ok(_) | Err(ForgeError::NotFound { .. }) => {}
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(false)
+    }
+
+    async fn has_step_of(&mut self, batch: &MergedBatch, [parent, commit]: [&str; 2], path: &str, change: &Change) -> ForgeResult<bool> {
+        let has_same_start = self.replaced(&batch.start, path, change).await? == self.replaced(parent, path, change).await?;
+        Ok(has_same_start && self.replaced(&batch.head, path, change).await? == self.replaced(commit, path, change).await?)
     }
 
     async fn undo_batches(&mut self, since: &str, path: &str, change: &Change) -> ForgeResult<bool> {

@@ -28,6 +28,7 @@ use crate::forge::{At, ForgeError, ForgeResult};
 use crate::history::History;
 
 const SEND_AGAIN: &str = "send the change again with the new path";
+const OVERWRITE: &str = "to replace that value, send the change again for the new path, with \"overwrite\": true";
 
 /// A file that the head has only at another path.
 struct MovedAway {
@@ -298,7 +299,10 @@ impl OldPaths<'_> {
             if obstacle.is_none() && (mark.overwrites || history.changer(noted, &file.last.to, following).await?.is_none()) {
                 return Ok(Fate::Follows);
             }
-            let reason = stopped_by(&moved, obstacle.unwrap_or("a commit has also changed the value"));
+            let reason = match obstacle {
+                Some(obstacle) => stopped_by(&moved, obstacle),
+                None => format!("{moved}, after this change was first sent, and a commit has also changed the value; {OVERWRITE}"),
+            };
             return Ok(Fate::Refused { code: CHANGED_BY_OTHERS, reason });
         }
 

@@ -15,7 +15,7 @@ use shared::read::marks;
 use shared::read::sweep::branches;
 use shared::read::values::{Present, rollbacks};
 
-use super::{EffectError, Relay};
+use super::{EffectError, Relay, first_runs};
 use crate::forge::ProjectRef;
 use crate::history::{Changer, History};
 
@@ -50,15 +50,19 @@ impl Relay {
             return Ok(ordered);
         }
         let ids: Vec<&OperationId> = members.iter().map(|(operation, _)| operation).collect();
-        let all = match batch {
+        let mut all = match batch {
             Some(batch) => marks::of_batch(&self.store, batch).await?,
             None => marks::beside(&self.store, &ids).await?,
         };
+        let moves = Box::pin(first_runs::correct_ages(&self.store, project, &ids, &mut all)).await?;
         let own: Vec<&Mark> = match batch {
             Some(_) => all.iter().filter(|mark| mark.stage() == Stage::InBatch).collect(),
             None => all.iter().filter(|mark| ids.contains(&&mark.operation_id)).collect(),
         };
         let mut history = self.history_since(batch, project, head, members, &own).await?;
+        for chain in moves {
+            history.follow(chain);
+        }
         let removed = self.removed_values(project, &own).await?;
         // The commits since the oldest change also serve the later ones.
         let mut oldest_first = BTreeMap::new();
@@ -193,7 +197,9 @@ async fn judged(
             Some(Changer::Unknown) => format!("a force-push, or a commit between {noted} and {}", history.head),
         };
         let advice = if history.blob(history.head, &mark.path).await?.is_some() { ADVICE } else { ADVICE_WITHOUT_FILE };
-        return Ok(Err((CHANGED_BY_OTHERS, format!("{by} changed {} after this change was first sent{doubt}; {advice}", mark.place()))));
+        let is_older_build = mark.own_sequence().is_some() && mark.asked_at < mark.created_at;
+        let sent = if is_older_build { "this build or a higher one" } else { "this change" };
+        return Ok(Err((CHANGED_BY_OTHERS, format!("{by} changed {} after {sent} was first sent{doubt}; {advice}", mark.place()))));
     }
     let mut skipping = Vec::new();
     for mark in own.iter().filter(|mark| split.overtaken.iter().any(|one| one.own.path == mark.path)) {

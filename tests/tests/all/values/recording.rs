@@ -7,6 +7,7 @@ mod costly {
     mod doubtful_moves;
     mod equal_files;
     mod first;
+    mod first_runs;
     mod layouts;
     mod left_holds;
     mod moved_files;

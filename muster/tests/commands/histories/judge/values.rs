@@ -27,9 +27,10 @@ fn runs_for(seen: &Seen, place: Place) -> impl Iterator<Item = &Run> {
     seen.accepted().filter(move |run| run.values.contains_key(&place))
 }
 
-/// A commit that Muster had not read at the admission may count as later.
+/// A commit that Muster had not read at the admission may count as later. So may a commit after a higher build that has not landed.
 fn may_have_met_commit(seen: &Seen, run: &Run, place: Place) -> bool {
-    seen.branch.was_touched(place, seen.rest_before(age(seen, run)))
+    let higher = runs_for(seen, place).filter(|other| has_higher_number(other, run) && other.landed.is_empty());
+    higher.chain([run]).any(|one| seen.branch.was_touched(place, seen.rest_before(age(seen, one))))
 }
 
 /// Whether the place has had the value of this run, or a later one.

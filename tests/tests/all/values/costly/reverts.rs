@@ -4,9 +4,10 @@ use model::ids::OperationId;
 use muster_tests::journey::Journey;
 use pipeline::branch::follow_all;
 use pipeline::settlement::Progress;
+use serde_json::json;
 
 use super::incidents::{assert_ends, by_hand, sent, shop, text};
-use crate::places::{file, push};
+use crate::places::{file, order, push};
 use crate::values::{SHOP, job};
 
 /// Lands build 41, and returns build 42, which was sent while the file still had `v40`.
@@ -78,4 +79,56 @@ async fn a_build_between_many_commits_to_other_files_rejects_no_change() {
         push(&journey, &[("notes.txt", &number.to_string())]).await;
     }
     assert_ends(&journey, &waiting, "MERGED").await;
+}
+
+/// Moves `main` to a new commit with these files and parents, as a rebase or a cherry-pick does.
+fn put_copy(journey: &Journey, files_of: &str, parent: Option<&str>, message: &str) {
+    let tree = format!("{files_of}^{{tree}}");
+    let mut arguments = vec!["-c", "user.name=ben", "-c", "user.email=ben@example.com", "commit-tree", &tree, "-m", message];
+    arguments.extend(parent.into_iter().flat_map(|parent| ["-p", parent]));
+    let copy = journey.forge.git(&arguments).expect("a commit");
+    journey.forge.git(&["update-ref", "refs/heads/main", &copy]).expect("a push");
+}
+
+fn last_trailer(journey: &Journey) -> String {
+    let log = journey.forge.git(&["log", "--format=%B", "main"]).expect("the messages");
+    log.lines().find(|line| line.starts_with("Muster-Batch: ")).expect("a trailer").to_owned()
+}
+
+#[tokio::test]
+async fn a_rebased_merge_rejects_a_waiting_build_only_if_it_has_another_value() {
+    for (keeps_start, has_hotfix) in [(true, false), (false, false), (true, true), (false, true)] {
+        let journey = shop().await;
+        let start = journey.forge.git(&["rev-parse", "main"]).expect("a head");
+        let waiting = waiting_behind_a_landed_build(&journey).await;
+        let message = if keeps_start { last_trailer(&journey) } else { "Squash all commits".to_owned() };
+        if has_hotfix {
+            by_hand(&journey, "main", &text("hotfix", "one")).await;
+        }
+        put_copy(&journey, "main", keeps_start.then_some(start.as_str()), &message);
+        // A merge that has lost its value or its trailer pauses the partition.
+        follow_all(&journey.relay).await;
+        order(&journey, "resume", json!({ "partition": "default" })).await;
+
+        let (end, tag) = if has_hotfix { ("REJECTED changed_by_others", "hotfix") } else { ("MERGED", "v42") };
+        assert_ends(&journey, &waiting, end).await;
+        assert_eq!(file(&journey, SHOP), text(tag, "one"));
+    }
+}
+
+#[tokio::test]
+async fn a_cherry_pick_of_a_batch_that_the_branch_has_is_a_commit_by_hand() {
+    let journey = shop().await;
+    assert_ends(&journey, &sent(&journey, job(41, &[("tag", "v41")])).await, "MERGED").await;
+    let (first_merge, trailer) = (journey.forge.git(&["rev-parse", "main"]).expect("a head"), last_trailer(&journey));
+    sent(&journey, job(42, &[("tag", "v40")])).await;
+    let batch = journey.world.claimed("second").await;
+    let waiting = sent(&journey, job(43, &[("tag", "v43")])).await;
+    journey.settle_until(batch, Progress::Succeeded).await;
+    // A late event has changed the row of the first batch, so the round reads that batch too.
+    journey.world.sql("UPDATE merge_batch SET updated_at = CURRENT_TIMESTAMP(6)", ()).await;
+
+    put_copy(&journey, &first_merge, Some("main"), &trailer);
+    assert_ends(&journey, &waiting, "REJECTED changed_by_others").await;
+    assert_eq!(file(&journey, SHOP), text("v41", "one"));
 }

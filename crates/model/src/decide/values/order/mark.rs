@@ -246,6 +246,34 @@ impl Mark {
         (asked_at, first.unwrap_or(self).head_sha.clone())
     }
 
+    /// The age and the head of this build, if other runs make it older than its own fields say.
+    ///
+    /// Build 4 is older than build 5, also if it arrives later. So a commit that wins against build 5 also wins against build 4.
+    pub fn older_age(&self, all: &[Self]) -> Option<(Moment, Option<String>)> {
+        let mut age = self.first_run(all);
+        if let Some(higher) = self.first_higher_run(all).filter(|higher| higher.asked_at < age.0) {
+            age = (higher.asked_at, higher.head_sha.clone());
+        }
+        (age.0 < self.asked_at).then_some(age)
+    }
+
+    /// The oldest run with a higher number since a change last landed on these places.
+    /// A withdrawal or a landing ends its effect, because its number may be wrong.
+    fn first_higher_run<'m>(&self, all: &'m [Self]) -> Option<&'m Self> {
+        if self.overwrites || self.places.is_none() {
+            return None;
+        }
+
+        let others = all.iter().filter(|other| other.status.is_some() && self.touches(other));
+        let landed_at = others.clone().filter(|other| other.stage() == Stage::Landed).map(|other| other.created_at).max();
+        let counts = |run: &&Self| {
+            let is_withdrawn = run.is_withdrawn || run.status == Some(OperationStatus::Withdrawn);
+            let is_higher = !run.is_inherited && self.has_lower_number_than(run);
+            is_higher && Some(run.created_at) > landed_at && run.head_sha.is_some() && !is_withdrawn && !run.is_misfit()
+        };
+        others.filter(counts).min_by_key(|run| run.asked_at)
+    }
+
     /// For a whole file: the last landed change of the same subject and target with the same `base`, and with this or a lower number.
     /// If builds 5 and 6 both started from one content and build 5 has landed, this is build 5.
     pub fn older_build<'m>(&self, all: &'m [Self]) -> Option<&'m Self> {
