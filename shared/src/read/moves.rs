@@ -72,6 +72,12 @@ macro_rules! select_moves {
 
 const LIST_IN_STATE: &str = select_moves!("moves.list_in_state", "file_move moved FORCE INDEX (idx_move_state)", "moved.state = ?");
 
+const LIST_RECENT_DOUBTS: &str = select_moves!(
+    "moves.list_recent_doubts",
+    "file_move moved FORCE INDEX (idx_move_state)",
+    "moved.state = {MoveState::Doubtful} AND moved.found_at > CURRENT_TIMESTAMP(6) - INTERVAL 7 DAY"
+);
+
 const LIST_OF_COMPARISON: &str =
     select_moves!("moves.list_of_comparison", "file_move moved FORCE INDEX (idx_move_comparison)", "moved.comparison = ?");
 
@@ -102,6 +108,11 @@ pub async fn to_carry(store: &Store, project: &str, branch: &str) -> Result<Vec<
 /// The added and the deleted files that have no partner, the oldest first.
 pub async fn halves(store: &Store, project: &str, branch: &str) -> Result<Vec<FileMove>, StoreError> {
     Ok(oldest_first(store.rows(LIST_IN_STATE, (project, branch, MoveState::Half)).await?))
+}
+
+/// The doubtful moves of the last seven days, the oldest first.
+pub async fn recent_doubts(store: &Store, project: &str, branch: &str) -> Result<Vec<FileMove>, StoreError> {
+    Ok(oldest_first(store.rows(LIST_RECENT_DOUBTS, (project, branch)).await?))
 }
 
 /// Also its halves.

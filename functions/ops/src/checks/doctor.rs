@@ -141,6 +141,7 @@ pub async fn examine(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Ans
         for partition in partitions(&relay.store).await?.iter().filter(|one| one.closed_at.is_none()) {
             checks.extend(failing_pipeline(partition, failed.get(&partition.key)));
             checks.extend(holds::examine(relay, partition, stop_at.min(Instant::now() + PREFLIGHT_LIMIT)).await?);
+            checks.extend(moves::of_numbers(&relay.store, partition).await?);
             checks.extend(lost::examine(relay, partition, stop_at.min(Instant::now() + PREFLIGHT_LIMIT)).await?);
             checks.extend(lost::examine_merges(relay, partition, stop_at.min(Instant::now() + PREFLIGHT_LIMIT)).await?);
         }

@@ -15,7 +15,7 @@ use shared::read::moves::FileMove;
 use shared::read::partitions::Partition;
 use shared::read::values::Present;
 
-use super::moves::{self, Doubt, doubt_in_words};
+use super::moves::{self, Doubt, doubt_in_words, new_path};
 
 pub(super) async fn examine(relay: &Relay, partition: &Partition, stop_at: Instant) -> Result<Vec<Check>, StoreError> {
     let name = format!("holds.{}", partition.key);
@@ -49,7 +49,7 @@ pub(super) async fn examine(relay: &Relay, partition: &Partition, stop_at: Insta
         let held = hold.hold_in_words();
         let release = format!("end this hold with `muster release {}`", hold.path);
         if let Some(Doubt::MayHaveMoved(moved)) = doubt {
-            let mut todo = format!("{release}. If the file has moved, first run `muster set {} KEY=VALUE --hold`", moved.to);
+            let mut todo = format!("{release}. If the file has moved, first run `muster set {} KEY=VALUE --hold`", new_path(moved));
             if files.contains_key(&hold.path) {
                 todo += &format!(". If it was only copied, hold it again with `muster set {} KEY=VALUE --hold`", hold.path);
             }

@@ -1,4 +1,4 @@
-//! Only a sure move carries anything. `doctor` names the other ones if they concern a hold or an expiry.
+//! Only a sure move carries anything. `doctor` names the other ones if they concern a hold, an expiry or a build number.
 
 use pipeline::branch::follow_all;
 use shared::transactions::admit::AdmitOutcome;
@@ -144,4 +144,34 @@ async fn doctor_names_an_entry_that_is_back_at_the_old_path_until_it_has_an_expi
     journey.world.admitted(until_2097()).await;
     finish(&journey).await;
     assert_eq!(failed_checks(&journey, "ends_").await, "");
+}
+
+#[tokio::test]
+async fn doctor_names_each_possible_path_and_the_numbers_that_have_stayed() {
+    let journey = shop().await;
+    let [eu, us, europe, america] = ["eu", "us", "europe", "america"].map(|region| format!("access/{region}/web.yaml"));
+    let content = |tag| service("image: web", tag);
+    push(&journey, &[(&eu, &content("v1")), (&us, &content("v1"))]).await;
+    landed(&journey, build(10, &eu)).await;
+    landed(&journey, hold_in(&us, 10)).await;
+    let warning = async || {
+        follow_all(&journey.relay).await;
+        let answer = order(&journey, "doctor", json!({})).await;
+        let checks = answer["doctor"]["checks"].as_array().expect("checks");
+        checks.iter().filter(|check| check["name"] == "build_numbers.default").map(ToString::to_string).collect::<String>()
+    };
+    assert_eq!(warning().await, "");
+
+    commit(&journey, &[(&eu, None), (&us, None), (&europe, Some(&content("v10"))), (&america, Some(&content("v10")))]).await;
+    let said = failed_checks(&journey, "holds").await;
+    assert!(said.contains(&format!("{us} to {america} or {europe}")) && said.contains("muster set NEW_FILE"), "{said}");
+    let said = warning().await;
+    assert!(said.contains("build 10") && said.contains(&format!("{eu} to {america} or {europe}")) && !said.contains(&us), "{said}");
+
+    landed(&journey, build(10, &europe)).await;
+    assert!(matches!(journey.world.run(&admit(build(9, &europe))).await, AdmitOutcome::StaleSequence { sequence: 10, .. }));
+    let said = warning().await;
+    assert!(said.contains(&america) && !said.contains(&europe), "{said}");
+    journey.world.sql("UPDATE file_move SET found_at = found_at - INTERVAL 8 DAY", ()).await;
+    assert_eq!(warning().await, "");
 }
