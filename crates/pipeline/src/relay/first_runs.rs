@@ -46,6 +46,22 @@ pub(super) async fn correct_ages(
             of_file.push(Mark { path: build.path.clone(), partition_key: build.partition_key.clone(), ..run.clone() });
         }
 
+        if build.older_age(&of_file).is_none() {
+            continue;
+        }
+
+        // The runs for a file that has left this path have stayed here. They say nothing about the file that has the path now.
+        if chain.iter().all(|moved| moved.from != build.path) {
+            let departures = moves::from_paths(store, &project.path, &project.target_branch, &[build.path.as_str()].into()).await?;
+            if let Some(last) = departures.iter().rfind(|moved| moved.is_sure()) {
+                let is_for_other_file = |run: &Mark| {
+                    let is_here = all.iter().any(|mark| mark.operation_id == run.operation_id && mark.path == build.path);
+                    is_here && run.stage() != Stage::Landed && run.asked_at <= last.found_at
+                };
+                of_file.retain(|run| !is_for_other_file(run));
+            }
+        }
+
         let Some((asked_at, head_sha)) = build.older_age(&of_file) else { continue };
         let aged = Mark { asked_at, head_sha, ..build.clone() };
         if !chain.is_empty() {

@@ -96,13 +96,13 @@ pub(super) async fn of_numbers(store: &Store, partition: &Partition) -> Result<O
     let mut builds = marks::of_paths(store, &paths).await?;
     builds.retain(|mark| keys.contains(&mark.partition_key) && mark.stage() == Stage::Landed && mark.sequence.is_some());
     let departures = moves::from_paths(store, project, branch, &paths).await?;
-    doubts.retain(|moved| {
+    let lacks_number = |moved: &&FileMove| {
         let has_moved_on = departures.iter().any(|next| next.is_sure() && next.from == moved.to && next.id > moved.id);
         !has_moved_on && builds.iter().all(|build| build.path != moved.to)
-    });
+    };
 
     let mut found = Vec::new();
-    for moved in &doubts {
+    for moved in doubts.iter().filter(lacks_number) {
         let own = builds.iter().filter(|build| build.path == moved.from && build.partition_key == partition.key);
         let Some(number) = own.filter_map(|build| build.sequence).max() else { continue };
         let doubt = format!("build {number}: {}", doubt_in_words(&alternatives(moved, &doubts)));

@@ -257,21 +257,24 @@ impl Mark {
         (age.0 < self.asked_at).then_some(age)
     }
 
-    /// The oldest run with a higher number since a change last landed on these places.
-    /// A withdrawal or a landing ends its effect, because its number may be wrong.
+    /// The oldest run with a higher number that has not landed. Its number may be wrong, so it does not count if it is withdrawn, or on a
+    /// place where a build that was sent after it has landed.
     fn first_higher_run<'m>(&self, all: &'m [Self]) -> Option<&'m Self> {
         if self.overwrites || self.places.is_none() {
             return None;
         }
 
-        let others = all.iter().filter(|other| other.status.is_some() && self.touches(other));
-        let landed_at = others.clone().filter(|other| other.stage() == Stage::Landed).map(|other| other.created_at).max();
+        let is_passed = |run: &Self, place: ChangedPlace<'_>| {
+            let mut builds = all.iter().filter(|other| other.stage() == Stage::Landed && other.sequence.is_some());
+            builds.any(|build| build.created_at >= run.created_at && build.is_in_file_of(self) && build.covers_place(place))
+        };
         let counts = |run: &&Self| {
             let is_withdrawn = run.is_withdrawn || run.status == Some(OperationStatus::Withdrawn);
-            let is_higher = !run.is_inherited && self.has_lower_number_than(run);
-            is_higher && Some(run.created_at) > landed_at && run.head_sha.is_some() && !is_withdrawn && !run.is_misfit()
+            let is_higher = run.status.is_some() && !run.is_inherited && self.is_in_file_of(run) && self.has_lower_number_than(run);
+            let has_place = self.each_place().any(|own| run.each_place().any(|place| place.touches(own)) && !is_passed(run, own));
+            is_higher && has_place && run.head_sha.is_some() && !is_withdrawn && !run.is_misfit()
         };
-        others.filter(counts).min_by_key(|run| run.asked_at)
+        all.iter().filter(counts).min_by_key(|run| run.asked_at)
     }
 
     /// For a whole file: the last landed change of the same subject and target with the same `base`, and with this or a lower number.

@@ -171,7 +171,7 @@ async fn doctor_names_each_possible_path_and_the_numbers_that_have_stayed() {
     landed(&journey, build(10, &europe)).await;
     assert!(matches!(journey.world.run(&admit(build(9, &europe))).await, AdmitOutcome::StaleSequence { sequence: 10, .. }));
     let said = warning().await;
-    assert!(said.contains(&america) && !said.contains(&europe), "{said}");
+    assert!(said.contains(&format!("{eu} to {america} or {europe}")), "{said}");
     journey.world.sql("UPDATE file_move SET found_at = found_at - INTERVAL 8 DAY", ()).await;
     assert_eq!(warning().await, "");
 }

@@ -105,3 +105,30 @@ async fn a_withdrawn_build_does_not_make_a_lower_one_older() {
     follow_all(&journey.relay).await;
     landed(&journey, build(43, SHOP)).await;
 }
+
+#[tokio::test]
+async fn the_builds_of_a_moved_file_do_not_stop_those_of_the_next_file_at_its_path() {
+    let journey = named_shop().await;
+    sent(&journey, build(48, SHOP)).await;
+    landed(&journey, build(49, SHOP)).await;
+    moved(&journey, "v49").await;
+
+    by_hand(&journey, "main", "name: chat\ntag: first\n").await;
+    landed(&journey, Request { subject: subject("chat"), ..build(1, SHOP) }).await;
+    assert_eq!(file(&journey, SHOP), "name: chat\ntag: v1\n");
+}
+
+#[tokio::test]
+async fn a_change_of_a_person_does_not_let_a_lower_build_pass() {
+    for (key, tag, end) in [("replicas", "hotfix", REJECTED), ("tag", "fix", "REJECTED late_sequence")] {
+        let journey = shop().await;
+        let values = |tag| if key == "tag" { vec![("tag", tag)] } else { vec![("tag", tag), ("replicas", "two")] };
+        let higher = sent(&journey, job(45, &values("v45"))).await;
+        by_hand(&journey, "main", &text("hotfix", "one")).await;
+        assert_ends(&journey, &higher, REJECTED).await;
+        landed(&journey, Request { subject: subject("ann"), ..by_person(&[(key, "fix")]) }).await;
+
+        assert_ends(&journey, &sent(&journey, job(44, &values("v44"))).await, end).await;
+        assert!(file(&journey, SHOP).starts_with(&format!("tag: {tag}\n")));
+    }
+}
