@@ -73,6 +73,8 @@ impl History<'_> {
         let later = self.merged.values().filter(|batch| batch.ended_at.is_none_or(|ended| ended >= noted_at));
         let newest_first: Vec<MergedBatch> = later.rev().take(BATCHES_MAX).cloned().collect();
         for MergedBatch { start, head, .. } in newest_first {
+            self.find_in_removed(&start, path).await?;
+            self.find_in_removed(&head, path).await?;
             let before = self.replaced(&start, path, change).await?;
             let after = self.replaced(&head, path, change).await?;
             if before == after {

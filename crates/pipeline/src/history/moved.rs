@@ -55,7 +55,7 @@ impl History<'_> {
         (found.0.to_owned(), found.1.to_owned())
     }
 
-    /// No list shows which moves are later than a commit that a force-push has removed. So its files say where the file was.
+    /// No list shows which moves are later than a commit that a force-push has removed, or than a skipped one. So its files say where the file was.
     pub(super) async fn find_in_removed(&mut self, commit: &str, path: &str) -> ForgeResult<()> {
         if !self.moves.contains_key(path) {
             return Ok(());

@@ -63,7 +63,7 @@ impl Relay {
         for chain in moves {
             history.follow(chain);
         }
-        let removed = self.removed_values(project, &own).await?;
+        let removed = self.removed_values(project, &own, history.has_gap).await?;
         // The commits since the oldest change also serve the later ones.
         let mut oldest_first = BTreeMap::new();
         for (operation, change) in members {
@@ -125,7 +125,8 @@ impl Relay {
     }
 
     /// The values that arrived while these changes waited, and that a force-push has removed. No commit of the branch shows them.
-    async fn removed_values(&self, project: &ProjectRef, own: &[&Mark]) -> Result<Vec<Landed>, EffectError> {
+    /// After a gap, Muster may get no list of commits. Then each such value that a person has replaced counts.
+    async fn removed_values(&self, project: &ProjectRef, own: &[&Mark], has_gap: bool) -> Result<Vec<Landed>, EffectError> {
         let Some(&oldest) = own.iter().min_by_key(|mark| mark.asked_at) else { return Ok(Vec::new()) };
         let paths = own.iter().map(|mark| mark.path.as_str()).collect();
         let mut removed = Vec::new();
@@ -137,7 +138,7 @@ impl Relay {
             if let Some(before) = rollbacks::history(&self.store, &oldest.partition_key, &key).await?.into_iter().nth(1)
                 && before.merged_at > oldest.asked_at
                 && let Some(commit) = &before.merge_sha
-                && !self.forge.is_on_target(project, commit).await?
+                && (has_gap || !self.forge.is_on_target(project, commit).await?)
             {
                 removed.push(before);
             }
@@ -186,7 +187,9 @@ async fn judged(
         let Some(noted) = &mark.head_sha else { continue };
         let mut doubt = "";
         let by = match history.changer(noted, &mark.path, &rest).await? {
-            None if has_lost_value(mark, removed) && !history.has_values(&mark.path, &rest).await? => "a force-push".to_owned(),
+            None if has_lost_value(mark, removed) && !history.has_values(&mark.path, &rest).await? => {
+                if history.has_gap { "a commit or a force-push" } else { "a force-push" }.to_owned()
+            }
             None => continue,
             Some(Changer::Commit { id, author, committed_at }) => {
                 if committed_at.is_some_and(|date| date.unix_s() < mark.asked_at.unix_s()) {

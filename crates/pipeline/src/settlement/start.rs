@@ -6,11 +6,15 @@ mod untouched;
 use model::decide::claim::render::Members;
 use model::decide::settle::fit::{self, has_same_files};
 use model::decide::settle::settlement::Start;
+use model::decide::values::order::Mark;
 use model::files::BaseFiles;
 use model::ids::BatchId;
+use model::request::ChangedPlace;
 use places::Places;
+use shared::read::marks;
 use shared::read::settle::batch::{self, Batch};
 use shared::read::settle::corrections;
+use shared::read::values::Present;
 use shared::store::Store;
 use shared::transactions::settle::note_look::{Found, NoteLook};
 use shared::{BoxFuture, StoreError};
@@ -142,6 +146,9 @@ async fn compare_with(relay: &Relay, batch: &Batch, head: &str) -> Result<Start,
     if commits.values().any(|commit| carries(&commit.message, &batch.token.hex())) {
         return Ok(Start::Outdated);
     }
+    if commits.is_empty() && has_recorded_commit(&relay.store, batch, &members).await? {
+        return Ok(Start::Outdated);
+    }
     // A value needs two commits to go away and come back.
     if commits.len() > 1 {
         history.read_recorded().await?;
@@ -174,6 +181,22 @@ fn has_other_file(places: &Places, start: &BaseFiles, head: &BaseFiles) -> bool 
         (Some(Ok(old)), Some(Ok(new))) => old != new && branch::moves::is_other_file(std::slice::from_ref(places), path, old, new),
         _ => false,
     })
+}
+
+/// Without a list of commits, the history of values still shows that a person has changed the key of a member after it was sent.
+async fn has_recorded_commit(store: &Store, batch: &Batch, members: &Members) -> Result<bool, StoreError> {
+    let own = marks::of_ids(store, &Vec::from_iter(members.iter().map(|(operation, _)| operation.as_str()))).await?;
+    let paths = own.iter().map(|mark| mark.path.as_str()).collect();
+    for value in Present::in_files(store, &batch.partition, &paths).await? {
+        if value.operation_id.is_some() || value.merge_sha == batch.start_sha {
+            continue;
+        }
+        let older = own.iter().filter(|mark| mark.path == value.path && mark.asked_at < value.merged_at);
+        if older.flat_map(Mark::each_place).any(|place| place.touches(ChangedPlace(value.place.as_ref()))) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 async fn has_changed_value(history: &mut History<'_>, since: &str, members: &Members) -> ForgeResult<bool> {

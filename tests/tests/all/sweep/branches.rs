@@ -22,7 +22,7 @@ use shared::transactions::sweep::note_branch::{BranchNote, NoteBranch};
 
 use crate::places::{order, push};
 use crate::values::costly::incidents::{assert_ends, by_hand, sent, shop, text};
-use crate::values::job;
+use crate::values::{SHOP, job};
 
 fn main_branch() -> ProjectRef {
     ProjectRef::new("acme/access", Some(forge::PROJECT_ID), "main")
@@ -186,4 +186,56 @@ async fn without_a_list_of_commits_an_earlier_batch_hides_no_person() {
     assert_ends(&journey, &first, "MERGED").await;
     assert_ends(&journey, &beside, "MERGED").await;
     assert_ends(&journey, &last, "REJECTED changed_by_others").await;
+}
+
+#[tokio::test]
+async fn without_a_list_of_commits_a_waiting_build_follows_its_file_past_an_earlier_build() {
+    const NEW_PATH: &str = "access/apps/store.yaml";
+    for (tag, end) in [("v41", "MERGED"), ("hotfix", "REJECTED changed_by_others")] {
+        let journey = shop().await;
+        sent(&journey, job(41, &[("tag", "v41")])).await;
+        journey.forge.set_pipeline(PipelinePlan::Hang);
+        let batch = journey.claimed().await;
+        journey.armed(batch).await;
+        let second = sent(&journey, job(42, &[("tag", "v42")])).await;
+        let start = follow(&journey).await;
+        pass_pipeline(&journey, batch).await;
+        by_hand(&journey, "main", &format!("{}# A note.\n", text(tag, "one"))).await;
+        branch::follow_all(&journey.relay).await;
+
+        break_list(&journey, &start);
+        break_list(&journey, &follow(&journey).await);
+        let content = journey.file_on_main(SHOP).expect("the file");
+        journey.forge.push_as("emil", "main", &[(SHOP, None), (NEW_PATH, Some(&content))], "Move").await.expect("a push");
+        skip_list(&journey).await;
+        assert_ends(&journey, &second, end).await;
+    }
+}
+
+#[tokio::test]
+async fn without_a_list_of_commits_a_value_that_has_come_back_stops_an_open_batch() {
+    for (away, end) in [(("hotfix", "one"), "REJECTED changed_by_others"), (("v40", "two"), "MERGED")] {
+        let journey = shop().await;
+        assert_ends(&journey, &sent(&journey, job(40, &[("tag", "v39")])).await, "MERGED").await;
+        by_hand(&journey, "main", &text("v40", "one")).await;
+        let build = sent(&journey, job(41, &[("tag", "v41")])).await;
+        journey.forge.set_pipeline(PipelinePlan::Hang);
+        let batch = journey.claimed().await;
+        journey.armed(batch).await;
+
+        break_list(&journey, &follow(&journey).await);
+        by_hand(&journey, "main", &text(away.0, away.1)).await;
+        skip_list(&journey).await;
+        branch::follow_all(&journey.relay).await;
+        by_hand(&journey, "main", &text("v40", "one")).await;
+
+        // Muster gives a batch up only when the list shows that it has not merged. Until then, it must not note that the batch fits.
+        assert_eq!(journey.settle(batch).await, Progress::Waiting);
+        journey.forge.clear_faults();
+        let _ = journey.settle(batch).await;
+        let pipeline = journey.forge.merge_requests().pop().and_then(|open| open.pipeline).expect("a pipeline");
+        journey.forge.set_pipeline(PipelinePlan::pass(Duration::ZERO));
+        journey.forge.end_pipeline(pipeline.id, PipelineStatus::Success);
+        assert_ends(&journey, &build, end).await;
+    }
 }

@@ -131,7 +131,9 @@ fn judge_refusal(seen: &Seen, run: &Run, access: Place, details: String) -> Verd
     let is_unfinished = |request: &RequestAnswer| !request.has_ended() || request.status == OperationStatus::Failed;
     let has_reason = if run.is_grant() {
         // An access takes one request at a time, and no grant that changes nothing.
-        let was_asked = seen.accepted().any(|other| other.sent > rest && other.places().any(|own| entries.contains(&own)));
+        // After `reopen`, a request from before the rest waits again.
+        let is_recent = |other: &Run| other.sent > rest || other.waits();
+        let was_asked = seen.accepted().any(|other| is_recent(other) && other.places().any(|own| entries.contains(&own)));
         let was_changed = seen.branch.after(rest).any(|state| entries.iter().any(|entry| state.changed.contains(entry)));
         let has_left = seen.offboarded.keys().any(|name| seen.names_of(name).contains(&access.key));
         has_entry || was_asked || was_changed || has_left || seen.closed.contains(&access.file)
