@@ -1,9 +1,12 @@
 //! What the commands print into a pipe while a partition is frozen, or its work has stopped.
 
+use local::gitlab::MrState;
 use model::codes::sentence;
 use model::state::FailCause;
+use muster_tests::deadline::until;
 use muster_tests::journey::Journey;
 use muster_tests::{begin_fail, fail, grant, revoke, succeed};
+use pipeline::settlement::Progress;
 use shared::transactions::settle::block::Block;
 
 use crate::running::{Server, muster, run};
@@ -69,6 +72,28 @@ async fn status_and_doctor_show_a_blocked_batch_and_a_failed_revoke() {
         why.contains(&format!("batch {batch} needs an operator: {meaning}")) && why.contains(&format!("muster requeue {batch} -m"));
     assert!(has_all && !why.contains("foreign_head"), "{why}");
     assert!(why.contains("muster partition set default --generated FOLDER/"), "{why}");
+}
+
+#[tokio::test]
+async fn an_operator_can_accept_a_batch_that_was_merged_with_other_content_during_its_withdrawal() {
+    let journey = Journey::new().await;
+    journey.forge.set_knobs(|knobs| knobs.merged_other_content = 1);
+    let ann = journey.world.admitted(grant("ann", "db")).await;
+    let batch = journey.claimed().await;
+    journey.armed(batch).await;
+    until("the merge", async || (journey.forge.merge_requests()[0].state == MrState::Merged).then_some(())).await;
+    let _ = journey.world.run(&begin_fail(batch, FailCause::Infrastructure)).await;
+    assert_eq!(journey.settle(batch).await, Progress::Waiting);
+    let server = Server::start(&journey, &[]).await;
+
+    let status = server.run(&["status"]).await.out;
+    assert!(status.contains(&format!("batch {batch} was merged with different content")), "{status}");
+    let why = server.run(&["why", &batch.to_string()]).await.out;
+    assert!(why.contains("needs an operator: the forge has merged it") && why.contains(&format!("muster accept {batch} -m")), "{why}");
+
+    let accepted = server.run(&["accept", &batch.to_string(), "--yes", "-m", "the file is right"]).await;
+    assert_eq!((accepted.code, journey.status_of(&ann).await.as_str()), (Some(0), "MERGED"), "{accepted:?}");
+    journey.world.assert_invariants().await;
 }
 
 #[tokio::test]

@@ -54,7 +54,8 @@ pub fn outdated(seen: &Seen, batch: &Batch) -> Option<Outdated> {
     let written = start.files.differences(&batch.files);
     let differing = start.files.differences(seen.branch.files());
     // Only for a value does it count that it went away and came back.
-    let is_touched = |place: &&Place| differing.contains(place) || (place.file.is_app() && seen.branch.has_commit(**place, start.at, 0));
+    let is_touched =
+        |place: &&Place| differing.contains(place) || (place.file.is_app() && seen.branch.has_commit(**place, start.at, start.at));
     if let Some(place) = written.iter().find(is_touched) {
         return Some(Outdated::Touched(*place));
     }
