@@ -214,6 +214,11 @@ impl<'h> History<'h> {
         Ok(&self.commits)
     }
 
+    /// Whether [`Self::changer`] could compare only `since` and the head, because the forge has not listed the commits between them.
+    pub fn lacks_list(&self, since: &str) -> bool {
+        self.has_gap && self.lines.get(since).is_some_and(Option::is_none)
+    }
+
     /// Who besides Muster has changed the places of the change in this file after `since`, also if their old values have come back.
     /// `None` also if the head has the values of the change. No file is read if all commits are Muster's.
     pub async fn changer(&mut self, since: &str, path: &str, change: &Change) -> ForgeResult<Option<Changer>> {

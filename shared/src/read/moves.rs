@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::decide::values::order::{Mark, Stage};
 use model::moment::Moment;
 use model::rows::FromRow;
 use model::state::{MoveEvidence, MoveState};
@@ -41,6 +42,11 @@ pub struct FileMove {
 impl FileMove {
     pub fn is_sure(&self) -> bool {
         matches!(self.state, MoveState::Sure | MoveState::Carried)
+    }
+
+    /// Whether this run was for the moved file, and has kept its old path. A run that was first sent later is for another file, or has missed it.
+    pub fn has_left_behind(&self, run: &Mark) -> bool {
+        run.path == self.from && run.asked_at <= self.found_at && run.stage() != Stage::Landed
     }
 
     /// `a.yaml has moved to b.yaml in commit 4f2a9c1e by ann`. `from`: its old path, or a still earlier one.

@@ -308,7 +308,17 @@ impl Command {
             Self::ResetSequence => {
                 let path = format!("access/apps/{}.yaml", cast.subject("carol"));
                 let command = ordered("reset_sequence");
-                spawned(store, ResetSequence { partition: partition_key("default"), path, document: None, keys: Vec::new(), command })
+                spawned(
+                    store,
+                    ResetSequence {
+                        partition: partition_key("default"),
+                        path,
+                        moves: Vec::new(),
+                        document: None,
+                        keys: Vec::new(),
+                        command,
+                    },
+                )
             }
             Self::BeginOutage | Self::EndOutage => {
                 let pipeline =

@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 
 use model::decide::values::changed::Landed;
-use model::decide::values::order::{Mark, Stage, Terms};
+use model::decide::values::order::{Mark, Terms};
 use model::ids::OperationId;
 use model::moment::Moment;
 use model::state::OperationStatus;
@@ -34,15 +34,14 @@ pub(super) async fn correct_ages(
     if let Some(build) = builds.first().filter(|_| !old_paths.is_empty()) {
         let branch = siblings::keys(store, &build.partition_key).await?;
         left = marks::of_paths(store, &old_paths).await?;
-        left.retain(|run| branch.contains(&run.partition_key) && run.status.is_some() && run.stage() != Stage::Landed && !run.is_old);
+        left.retain(|run| branch.contains(&run.partition_key) && run.status.is_some() && !run.is_old);
     }
 
     let mut followed = Vec::new();
     for build in &builds {
         let chain = chains.get(&build.path).map(Vec::as_slice).unwrap_or_default();
         let mut of_file: Vec<Mark> = all.iter().filter(|other| other.is_in_file_of(build)).cloned().collect();
-        // A run that was first sent after the move is for another file, or has missed this one.
-        for run in left.iter().filter(|run| chain.iter().any(|moved| moved.from == run.path && run.asked_at <= moved.found_at)) {
+        for run in left.iter().filter(|run| chain.iter().any(|moved| moved.has_left_behind(run))) {
             of_file.push(Mark { path: build.path.clone(), partition_key: build.partition_key.clone(), ..run.clone() });
         }
 
@@ -54,11 +53,7 @@ pub(super) async fn correct_ages(
         if chain.iter().all(|moved| moved.from != build.path) {
             let departures = moves::from_paths(store, &project.path, &project.target_branch, &[build.path.as_str()].into()).await?;
             if let Some(last) = departures.iter().rfind(|moved| moved.is_sure()) {
-                let is_for_other_file = |run: &Mark| {
-                    let is_here = all.iter().any(|mark| mark.operation_id == run.operation_id && mark.path == build.path);
-                    is_here && run.stage() != Stage::Landed && run.asked_at <= last.found_at
-                };
-                of_file.retain(|run| !is_for_other_file(run));
+                of_file.retain(|run| !all.iter().any(|mark| mark.operation_id == run.operation_id && last.has_left_behind(mark)));
             }
         }
 

@@ -36,6 +36,15 @@ pub(crate) struct Ordered {
 /// The code and the reason of a rejection.
 type Refusal = (&'static str, String);
 
+/// A value that a person has replaced.
+struct Replaced {
+    value: Landed,
+    /// A force-push has removed its commit, so no commit of the branch shows it.
+    is_removed: bool,
+    /// The commit that has set the present value.
+    next_sha: Option<String>,
+}
+
 impl Relay {
     /// Also adjusts the changes in `members`. Without a batch, the members still wait, and nothing is written.
     pub(crate) async fn check_order(
@@ -63,7 +72,7 @@ impl Relay {
         for chain in moves {
             history.follow(chain);
         }
-        let removed = self.removed_values(project, &own, history.has_gap).await?;
+        let replaced = self.replaced_values(project, &own).await?;
         // The commits since the oldest change also serve the later ones.
         let mut oldest_first = BTreeMap::new();
         for (operation, change) in members {
@@ -73,7 +82,7 @@ impl Relay {
             }
         }
         for ((_, operation), (change, marks)) in oldest_first {
-            match judged(&mut history, &marks, &all, &removed, change).await? {
+            match judged(&mut history, &marks, &all, &replaced, change).await? {
                 // The branch has an older value, so the job must not be told that a later one stays.
                 Err((LANDED_BEFORE, _)) if self.has_lost_run(&marks, &all).await? => {
                     ordered.refused.push(Expelled { operation, code: MERGE_LOST, reason: cure(Action::Change).to_owned() });
@@ -124,12 +133,11 @@ impl Relay {
         Ok(history)
     }
 
-    /// The values that arrived while these changes waited, and that a force-push has removed. No commit of the branch shows them.
-    /// After a gap, Muster may get no list of commits. Then each such value that a person has replaced counts.
-    async fn removed_values(&self, project: &ProjectRef, own: &[&Mark], has_gap: bool) -> Result<Vec<Landed>, EffectError> {
+    /// The values that Muster has recorded while these changes waited, and that a person has replaced.
+    async fn replaced_values(&self, project: &ProjectRef, own: &[&Mark]) -> Result<Vec<Replaced>, EffectError> {
         let Some(&oldest) = own.iter().min_by_key(|mark| mark.asked_at) else { return Ok(Vec::new()) };
         let paths = own.iter().map(|mark| mark.path.as_str()).collect();
-        let mut removed = Vec::new();
+        let mut replaced = Vec::new();
         for present in Present::in_files(&self.store, &oldest.partition_key, &paths).await? {
             if present.operation_id.is_some() || present.merged_at <= oldest.asked_at {
                 continue;
@@ -138,12 +146,12 @@ impl Relay {
             if let Some(before) = rollbacks::history(&self.store, &oldest.partition_key, &key).await?.into_iter().nth(1)
                 && before.merged_at > oldest.asked_at
                 && let Some(commit) = &before.merge_sha
-                && (has_gap || !self.forge.is_on_target(project, commit).await?)
             {
-                removed.push(before);
+                let is_removed = !self.forge.is_on_target(project, commit).await?;
+                replaced.push(Replaced { value: before, is_removed, next_sha: present.merge_sha });
             }
         }
-        Ok(removed)
+        Ok(replaced)
     }
 
     /// Whether a force-push has removed an earlier run of this job.
@@ -169,7 +177,7 @@ async fn judged(
     history: &mut History<'_>,
     own: &[&Mark],
     all: &[Mark],
-    removed: &[Landed],
+    replaced: &[Replaced],
     change: &mut Change,
 ) -> Result<Result<Vec<Mark>, Refusal>, EffectError> {
     if let Some(hold) = held_by(own, all) {
@@ -187,8 +195,8 @@ async fn judged(
         let Some(noted) = &mark.head_sha else { continue };
         let mut doubt = "";
         let by = match history.changer(noted, &mark.path, &rest).await? {
-            None if has_lost_value(mark, removed) && !history.has_values(&mark.path, &rest).await? => {
-                if history.has_gap { "a commit or a force-push" } else { "a force-push" }.to_owned()
+            None if has_lost_value(mark, replaced, history.lacks_list(noted)) && !history.has_values(&mark.path, &rest).await? => {
+                if history.lacks_list(noted) { "a commit or a force-push" } else { "a force-push" }.to_owned()
             }
             None => continue,
             Some(Changer::Commit { id, author, committed_at }) => {
@@ -217,8 +225,12 @@ async fn judged(
     Ok(Ok(skipping))
 }
 
-fn has_lost_value(mark: &Mark, removed: &[Landed]) -> bool {
-    let mut later = removed.iter().filter(|value| value.path == mark.path && value.merged_at > mark.asked_at);
+/// Whether a place has had a value after this change was sent, and no listed commit can show that.
+fn has_lost_value(mark: &Mark, replaced: &[Replaced], lacks_list: bool) -> bool {
+    // The commits up to the noted head came first, also if Muster has recorded them later.
+    let is_hidden = |one: &&Replaced| one.is_removed || (lacks_list && one.next_sha != mark.head_sha);
+    let mut later =
+        replaced.iter().filter(is_hidden).map(|one| &one.value).filter(|value| value.path == mark.path && value.merged_at > mark.asked_at);
     later.any(|value| mark.each_place().any(|place| place.touches(ChangedPlace(value.place.as_ref()))))
 }
 

@@ -183,16 +183,16 @@ fn has_other_file(places: &Places, start: &BaseFiles, head: &BaseFiles) -> bool 
     })
 }
 
-/// Without a list of commits, the history of values still shows that a person has changed the key of a member after it was sent.
+/// Without a list of commits, the history of values still shows that a person has changed the key of a member after the claim.
 async fn has_recorded_commit(store: &Store, batch: &Batch, members: &Members) -> Result<bool, StoreError> {
     let own = marks::of_ids(store, &Vec::from_iter(members.iter().map(|(operation, _)| operation.as_str()))).await?;
     let paths = own.iter().map(|mark| mark.path.as_str()).collect();
     for value in Present::in_files(store, &batch.partition, &paths).await? {
-        if value.operation_id.is_some() || value.merge_sha == batch.start_sha {
+        if value.operation_id.is_some() || value.merged_at < batch.created_at || value.merge_sha == batch.start_sha {
             continue;
         }
-        let older = own.iter().filter(|mark| mark.path == value.path && mark.asked_at < value.merged_at);
-        if older.flat_map(Mark::each_place).any(|place| place.touches(ChangedPlace(value.place.as_ref()))) {
+        let in_file = own.iter().filter(|mark| mark.path == value.path);
+        if in_file.flat_map(Mark::each_place).any(|place| place.touches(ChangedPlace(value.place.as_ref()))) {
             return Ok(true);
         }
     }

@@ -5,7 +5,8 @@ use model::ids::TargetKey;
 use model::paths::check_path;
 use pipeline::relay::Relay;
 use serde_json::Value;
-use shared::read::{siblings, spellings, targets};
+use shared::read::settle::batch;
+use shared::read::{moves, siblings, spellings, targets};
 use shared::transactions::values::reset_sequence::ResetSequence;
 
 use crate::answer::{Answered, Halt, OpsAnswer};
@@ -25,7 +26,11 @@ pub async fn reset(relay: &Relay, mut fields: Fields) -> Answered {
     let target = spellings::target(store, &target).await?;
     let Some(home) = targets::home(store, &target).await? else { return Err(Halt::refused(format!("there is no target {target}"))) };
     let partition = route(&target, &home, &siblings::of_target(store, &target).await?, &[path.as_str()]).map_err(Halt::refused)?;
-    let outcome = store.run(&ResetSequence { partition, path, document, keys, command }).await?;
+    let Some((project, _, branch)) = batch::project(store, &partition).await? else {
+        return Err(Halt::refused(format!("there is no partition {partition}")));
+    };
+    let moves = moves::backwards(store, &project, &branch, &[path.as_str()].into()).await?.remove(&path).unwrap_or_default();
+    let outcome = store.run(&ResetSequence { partition, path, moves, document, keys, command }).await?;
     Ok(OpsAnswer::from_outcome(outcome, |open| {
         OpsAnswer::refused(format!("the change {open} has a sequence, and has not ended; wait for it or withdraw it first"), Value::Null)
     }))

@@ -5,6 +5,7 @@ use model::batch_step::BatchStep;
 use model::decide::claim::render::Members;
 use model::decide::settle::settlement::{BatchState, Overdue};
 use model::ids::{BatchId, ClaimToken, OperationId, PartitionKey, branch_name};
+use model::moment::Moment;
 use model::request::Rename;
 use model::rows::FromRow;
 use model::secrets::Patterns;
@@ -25,6 +26,7 @@ pub struct Batch {
     pub token: ClaimToken,
     pub status: BatchStatus,
     pub version: u64,
+    pub created_at: Moment,
     pub fail_code: Option<String>,
     pub fail_cause: Option<FailCause>,
     /// Why it is BLOCKED, or has ended.
@@ -128,7 +130,7 @@ impl Batch {
 const READ_BATCH: &str = sql!(
     "/* batch.read_batch */ \
     SELECT b.id, b.partition_key, b.claim_token AS token, b.status, b.fail_code, b.fail_cause, b.code, b.message, \
-           b.mr_iid, b.mr_url, b.start_sha, b.head_sha, b.fits_sha, b.step, \
+           b.mr_iid, b.mr_url, b.start_sha, b.head_sha, b.fits_sha, b.step, b.created_at, \
            CASE WHEN b.step IN ({BatchStep::WITHOUT_TIME_LIMITS}) THEN 0 \
                 WHEN b.mr_iid IS NULL AND b.runs_since < CURRENT_TIMESTAMP(6) - INTERVAL p.not_started_s SECOND \
                     THEN {Overdue::NotStarted} \

@@ -11,6 +11,7 @@ use model::ids::{OperationId, PartitionKey};
 use serde_json::json;
 
 use crate::read::marks::READ_MARKS_OF_PATHS;
+use crate::read::moves::FileMove;
 use crate::read::siblings::READ_KEYS;
 use crate::sql::sql;
 use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
@@ -20,6 +21,8 @@ use crate::tx::{Guarded, Tx, TxResult, refuse};
 pub struct ResetSequence {
     pub partition: PartitionKey,
     pub path: String,
+    /// The moves that have brought the file to this path. The builds that they have left behind also count for the order.
+    pub moves: Vec<FileMove>,
     pub document: Option<String>,
     /// As people write them. Empty: all keys of the file.
     pub keys: Vec<String>,
@@ -57,14 +60,16 @@ impl Guarded for ResetSequence {
         if let Some(done) = self.command.done_before(tx).await? {
             return refuse(done);
         }
-        let mut marks: Vec<Mark> = tx.rows(READ_MARKS_OF_PATHS, (json!([self.path]).to_string(),)).await?;
-        marks.retain(|mark| mark.partition_key == self.partition && mark.sequence.is_some() && self.names(&mark.keys()));
+        let branch: Vec<PartitionKey> = tx.rows(READ_KEYS, (&self.partition,)).await?;
+        let paths: BTreeSet<&String> = self.moves.iter().map(|moved| &moved.from).chain([&self.path]).collect();
+        let mut marks: Vec<Mark> = tx.rows(READ_MARKS_OF_PATHS, (json!(paths).to_string(),)).await?;
+        marks.retain(|mark| self.is_of_file(mark, &branch) && mark.sequence.is_some() && self.names(&mark.keys()));
         if let Some(open) = marks.iter().find(|mark| matches!(mark.stage(), Stage::Proposed | Stage::Waiting | Stage::InBatch)) {
             return refuse(CommandOutcome::Refused(open.operation_id.clone()));
         }
         let marked: BTreeSet<&OperationId> = marks.iter().map(|mark| &mark.operation_id).collect();
         let mut numbered = Vec::new();
-        for partition in tx.rows::<PartitionKey>(READ_KEYS, (&self.partition,)).await? {
+        for partition in branch {
             numbered.extend(tx.rows::<(OperationId, String)>(READ_NUMBERED, (&self.path, partition)).await?);
         }
         let mut requests = marked.clone();
@@ -81,6 +86,13 @@ impl Guarded for ResetSequence {
 }
 
 impl ResetSequence {
+    fn is_of_file(&self, mark: &Mark, branch: &[PartitionKey]) -> bool {
+        if mark.path == self.path {
+            return mark.partition_key == self.partition;
+        }
+        branch.contains(&mark.partition_key) && self.moves.iter().any(|moved| moved.has_left_behind(mark))
+    }
+
     fn names(&self, keys: &[String]) -> bool {
         meets_keys(keys, self.document.as_deref(), &self.keys)
     }

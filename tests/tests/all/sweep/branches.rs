@@ -239,3 +239,64 @@ async fn without_a_list_of_commits_a_value_that_has_come_back_stops_an_open_batc
         assert_ends(&journey, &build, end).await;
     }
 }
+
+#[tokio::test]
+async fn without_a_list_of_commits_a_value_that_has_come_back_stops_a_waiting_build() {
+    let journey = shop().await;
+    assert_ends(&journey, &sent(&journey, job(40, &[("tag", "v39")])).await, "MERGED").await;
+    let build = sent(&journey, job(41, &[("tag", "v41")])).await;
+
+    break_list(&journey, &follow(&journey).await);
+    by_hand(&journey, "main", &text("hotfix", "one")).await;
+    skip_list(&journey).await;
+    branch::follow_all(&journey.relay).await;
+    by_hand(&journey, "main", &text("v39", "one")).await;
+
+    assert_ends(&journey, &build, "REJECTED changed_by_others").await;
+}
+
+#[tokio::test]
+async fn after_a_gap_the_commits_before_a_build_do_not_stop_it() {
+    for has_list in [false, true] {
+        let journey = shop().await;
+        assert_ends(&journey, &sent(&journey, job(40, &[("tag", "v39")])).await, "MERGED").await;
+        branch::follow_all(&journey.relay).await;
+        by_hand(&journey, "main", &text("hotfx", "one")).await;
+        let head = by_hand(&journey, "main", &text("hotfix", "one")).await;
+        // Muster reads both commits only after the admission, but so soon that it knows that they came first.
+        let build = journey.world.admitted(job(41, &[("tag", "v41")])).await;
+        journey.world.sql("UPDATE place_mark SET head_sha = ? WHERE sequence = 41", (&head,)).await;
+        branch::follow_all(&journey.relay).await;
+
+        break_list(&journey, &head);
+        push(&journey, &[("notes.txt", "later")]).await;
+        skip_list(&journey).await;
+        if has_list {
+            journey.forge.clear_faults();
+        }
+        assert_ends(&journey, &build, "MERGED").await;
+    }
+}
+
+#[tokio::test]
+async fn without_a_list_of_commits_a_commit_before_its_start_does_not_stop_a_batch() {
+    let journey = shop().await;
+    assert_ends(&journey, &sent(&journey, job(40, &[("tag", "v39")])).await, "MERGED").await;
+    let mut overwriting = job(41, &[("tag", "v41")]);
+    overwriting.order.overwrite = true;
+    sent(&journey, overwriting).await;
+    by_hand(&journey, "main", &text("hotfix", "one")).await;
+    push(&journey, &[("notes.txt", "before")]).await;
+    branch::follow_all(&journey.relay).await;
+    journey.forge.set_pipeline(PipelinePlan::Hang);
+    let batch = journey.claimed().await;
+    journey.armed(batch).await;
+
+    break_list(&journey, &follow(&journey).await);
+    push(&journey, &[("notes.txt", "after")]).await;
+    skip_list(&journey).await;
+
+    assert_eq!(journey.settle(batch).await, Progress::Waiting);
+    let fits: Option<String> = journey.world.scalar("SELECT fits_sha FROM merge_batch WHERE id = ?", (batch,)).await;
+    assert_eq!(fits, Some(follow(&journey).await));
+}

@@ -169,7 +169,14 @@ async fn a_reset_waits_for_numbered_changes_and_lets_a_lower_number_in() {
     let world = World::new().await;
     let wrong = world.admitted(job(2026, &[("tag", "v1")])).await;
     let command = command::Command::new("reset_sequence", principal(OPERATOR), "a typo");
-    let reset = ResetSequence { partition: partition_key("default"), path: SHOP.into(), document: None, keys: Vec::new(), command };
+    let reset = ResetSequence {
+        partition: partition_key("default"),
+        path: SHOP.into(),
+        moves: Vec::new(),
+        document: None,
+        keys: Vec::new(),
+        command,
+    };
     assert_eq!(world.run(&reset).await, CommandOutcome::Refused(wrong));
     merged(&world).await;
     assert!(matches!(world.run(&reset).await, CommandOutcome::Done { .. }));

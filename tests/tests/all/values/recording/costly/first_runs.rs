@@ -4,7 +4,7 @@ use model::request::Request;
 use pipeline::branch::follow_all;
 
 use super::moved_files::{STORE, build, move_named, named, named_shop};
-use crate::places::file;
+use crate::places::{file, order};
 use crate::values::recording::*;
 
 const REJECTED: &str = "REJECTED changed_by_others";
@@ -94,6 +94,26 @@ async fn a_commit_that_wins_against_a_build_also_wins_against_a_lower_one() {
         landed(&journey, overwriting(build(43, SHOP))).await;
         landed(&journey, build(44, SHOP)).await;
     }
+}
+
+#[tokio::test]
+async fn a_reset_also_forgets_the_numbers_that_a_move_has_left_behind() {
+    let journey = named_shop().await;
+    failed(&journey, build(45, SHOP)).await;
+    by_hand(&journey, "main", &named("hotfix", "one")).await;
+    landed(&journey, build(46, SHOP)).await;
+    moved(&journey, "v46").await;
+    // The next file at the old path has its own numbers.
+    by_hand(&journey, "main", "name: chat\ntag: first\n").await;
+    let chat = |number| Request { subject: subject("chat"), ..build(number, SHOP) };
+    landed(&journey, chat(9)).await;
+
+    let reset = json!({ "target_key": "default", "path": STORE, "keys": ["tag"] });
+    assert_eq!(order(&journey, "reset_sequence", reset).await["outcome"], "done");
+
+    landed(&journey, build(1, STORE)).await;
+    assert_eq!(file(&journey, STORE), named("v1", "one"));
+    assert_eq!(journey.world.count("place_mark WHERE sequence = 9").await, 1);
 }
 
 #[tokio::test]
