@@ -57,7 +57,8 @@ impl<'e> Evidence<'e> {
         let asked_at = change.asked_at;
         let Some(from) = self.moved.from else { return self.moved.head };
         let is_prompt = self.answered_at <= asked_at.plus_us(PROMPT_US);
-        if self.answered_at <= asked_at || is_prompt && line.is_empty() {
+        // Without a list, no date shows whether the commits came first.
+        if self.answered_at <= asked_at || is_prompt && line.is_empty() && self.unlisted_since.is_none() {
             return self.moved.head;
         }
         for &commit in line {

@@ -60,6 +60,21 @@ async fn a_late_note_does_not_take_an_earlier_build_for_a_hotfix() {
 }
 
 #[tokio::test]
+async fn a_prompt_note_without_a_list_of_commits_does_not_take_a_hotfix_as_earlier() {
+    for (tag, end) in [("v40", "MERGED"), ("hotfix", "REJECTED changed_by_others")] {
+        let journey = shop().await;
+        break_list(&journey, &follow(&journey).await);
+        let build = journey.world.admitted(job(41, &[("tag", "v41")])).await;
+        by_hand(&journey, "main", &text(tag, "two")).await;
+
+        let relay = runner_after(&journey, &build, 1).await;
+        deadline::until("a read without the list", async || branch::follow(&relay, &main_branch()).await.ok()).await;
+        assert_eq!(skips(&journey).await.len(), 1);
+        assert_ends(&journey, &build, end).await;
+    }
+}
+
+#[tokio::test]
 async fn a_late_note_without_a_list_of_commits_tells_an_earlier_build_from_a_hotfix() {
     for (has_hotfix, has_neighbour, end) in [(false, false, "MERGED"), (false, true, "MERGED"), (true, false, "REJECTED changed_by_others")]
     {
