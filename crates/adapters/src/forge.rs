@@ -13,6 +13,7 @@ mod new_branch;
 mod optional;
 mod own_merge;
 mod remembered;
+mod resuming;
 pub mod webhook;
 
 pub use http::ForgeOptions;

@@ -9,6 +9,7 @@ mod files;
 mod merging;
 pub mod timely;
 pub mod trailer;
+mod wrapping;
 
 use std::collections::BTreeMap;
 

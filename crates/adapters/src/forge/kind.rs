@@ -5,6 +5,7 @@ use std::sync::Arc;
 use super::gitea::Gitea;
 use super::github::GitHub;
 use super::gitlab::GitLab;
+use super::resuming::Resuming;
 use super::{BadForgeOptions, Forge, ForgeOptions, ForgeWords};
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -50,10 +51,11 @@ impl ForgeKind {
     /// # Errors
     /// The address is not an `http` or `https` URL, or the token cannot stand in a header.
     pub fn client(self, options: ForgeOptions) -> Result<Arc<dyn Forge>, BadForgeOptions> {
-        Ok(match self {
-            Self::GitLab => Arc::new(GitLab::new(options)?),
-            Self::Gitea => Arc::new(Gitea::new(options)?),
-            Self::GitHub => Arc::new(GitHub::new(options)?),
-        })
+        let forge: Box<dyn Forge> = match self {
+            Self::GitLab => Box::new(GitLab::new(options)?),
+            Self::Gitea => Box::new(Gitea::new(options)?),
+            Self::GitHub => Box::new(GitHub::new(options)?),
+        };
+        Ok(Arc::new(Resuming::new(forge)))
     }
 }

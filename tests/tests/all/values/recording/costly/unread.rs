@@ -1,7 +1,10 @@
 //! The reader keeps its work while the forge is limited or partly down, and only the requests of unread files wait.
 
+use std::time::Duration;
+
 use local::gitlab::{Fault, FaultEffect, RateLimits};
 use muster_tests::deadline::until;
+use muster_tests::journey::stop_at;
 use pipeline::branch::follow_all;
 use shared::read::settle::batch::active_batches;
 use shared::read::sweep::unread::{self, Unread};
@@ -167,6 +170,27 @@ async fn without_calls_to_spare_a_deploy_merges_and_unread_commits_wait() {
     journey.forge.set_rate_limits(Some(RateLimits::FREE_PLAN));
     follow_all(&journey.runner(|_| {})).await;
     assert_eq!((recorded_with_author(&journey).await, rows(&journey).await.len()), (30, 0));
+}
+
+#[tokio::test]
+async fn a_round_that_needs_more_calls_than_a_minute_allows_ends() {
+    let journey = shop().await;
+    let deploy = sent(&journey, job(41, &[("tag", "v41")])).await;
+    for number in 0..10 {
+        by_hand(&journey, "main", &text("v40", &format!("r{number}"))).await;
+    }
+    follow_all(&journey.relay).await;
+    journey.forge.set_rate_limits(Some(RateLimits { calls_a_minute: 8, calls_an_hour: 100_000, minute_s: 1 }));
+    let batch = journey.world.claimed("limited").await;
+
+    until("a merge request", async || {
+        journey.relay.drive_batch(batch, Duration::ZERO, stop_at()).await.expect("the database answers");
+        journey.forge.merge_requests().pop()
+    })
+    .await;
+    journey.forge.set_rate_limits(None);
+    assert_ends(&journey, &deploy, "MERGED").await;
+    assert_eq!(crate::places::file(&journey, SHOP), text("v41", "r9"));
 }
 
 #[tokio::test]

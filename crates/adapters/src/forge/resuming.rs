@@ -1,0 +1,65 @@
+//! A forge that does not repeat the reads of commits while it meets a rate limit.
+//!
+//! Work that meets the limit begins again later. If it needs more calls than a minute allows, it would otherwise never end.
+
+use std::any::Any;
+use std::collections::BTreeMap;
+use std::fmt::Debug;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use pipeline::forge::*;
+use shared::BoxFuture;
+
+use super::kept::Kept;
+
+/// Longer than the longest wait after a refused call.
+const KEEPS_FOR: Duration = Duration::from_secs(900);
+
+pub(super) struct Resuming {
+    forge: Box<dyn Forge>,
+    refused_at: Mutex<Option<Instant>>,
+    answers: Kept<Option<Arc<dyn Any + Send + Sync>>>,
+}
+
+impl Resuming {
+    pub fn new(forge: Box<dyn Forge>) -> Self {
+        Self { forge, refused_at: Mutex::default(), answers: Kept::default() }
+    }
+
+    async fn call<T>(&self, call: BoxFuture<'_, ForgeResult<T>>) -> ForgeResult<T> {
+        let answer = call.await;
+        if let Err(ForgeError::RateLimited { .. }) = answer {
+            *self.refused_at.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
+        }
+        answer
+    }
+
+    async fn read_commits<T: Any + Clone + Debug + Send + Sync>(
+        &self,
+        commits: &[&str],
+        arguments: &(dyn Debug + Sync),
+        call: BoxFuture<'_, ForgeResult<T>>,
+    ) -> ForgeResult<T> {
+        let is_limited = self.refused_at.lock().unwrap_or_else(PoisonError::into_inner).is_some_and(|at| at.elapsed() < KEEPS_FOR);
+        if !is_limited || !commits.iter().all(|commit| is_commit_id(commit)) {
+            return self.call(call).await;
+        }
+
+        let key = format!("{arguments:?}");
+        if let Some(answer) = self.answers.get(&key).flatten().and_then(|kept| kept.downcast_ref().cloned()) {
+            return Ok(answer);
+        }
+        let answer = self.call(call).await?;
+        let bytes = key.len() + format!("{answer:?}").len();
+        self.answers.put(key, bytes, Some(Arc::new(answer.clone())));
+        Ok(answer)
+    }
+}
+
+/// The name of a branch can mean another commit in the next call.
+fn is_commit_id(name: &str) -> bool {
+    matches!(name.len(), 40 | 64) && name.bytes().all(|byte| byte.is_ascii_hexdigit())
+}
+
+pipeline::wrap_forge!(Resuming);
