@@ -51,8 +51,12 @@ impl Resuming {
             return Ok(answer);
         }
         let answer = self.call(call).await?;
-        let bytes = key.len() + format!("{answer:?}").len();
-        self.answers.put(key, bytes, Some(Arc::new(answer.clone())));
+        let printed = format!("{answer:?}");
+        // A replica that does not have the commit yet can give an empty answer.
+        if !matches!(printed.as_str(), "[]" | "{}") {
+            let bytes = key.len() + printed.len();
+            self.answers.put(key, bytes, Some(Arc::new(answer.clone())));
+        }
         Ok(answer)
     }
 }
@@ -63,3 +67,28 @@ fn is_commit_id(name: &str) -> bool {
 }
 
 pipeline::wrap_forge!(Resuming);
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::forge::ForgeOptions;
+    use crate::forge::gitlab::GitLab;
+
+    #[tokio::test]
+    async fn only_a_filled_answer_about_a_commit_id_is_kept_and_only_after_a_refusal() {
+        let id = "a".repeat(40);
+        let cases =
+            [(true, id.as_str(), vec![1], true), (false, &id, vec![1], false), (true, "main", vec![1], false), (true, &id, vec![], false)];
+        for (was_refused, commit, first, is_kept) in cases {
+            let forge = Resuming::new(Box::new(GitLab::new(ForgeOptions::new("https://git.example.com", "token")).expect("an address")));
+            if was_refused {
+                let refused: ForgeResult<()> = forge.call(Box::pin(async { Err(ForgeError::RateLimited { retry_after_s: 1 }) })).await;
+                assert!(refused.is_err());
+            }
+            let read = async |answer: Vec<u8>| forge.read_commits(&[commit], &commit, Box::pin(async { Ok(answer) })).await;
+
+            assert_eq!(read(first.clone()).await, Ok(first.clone()));
+            assert_eq!(read(vec![2]).await, Ok(if is_kept { first } else { vec![2] }));
+        }
+    }
+}
