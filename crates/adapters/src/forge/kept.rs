@@ -7,8 +7,13 @@ const ENTRIES_MAX: usize = 1_000;
 const BYTES_MAX: usize = 4 * 1024 * 1024;
 
 /// Key, size in bytes, and value. The oldest entry is the first, and is removed first.
-#[derive(Default)]
 pub(super) struct Kept<T>(Mutex<VecDeque<(String, usize, T)>>);
+
+impl<T> Default for Kept<T> {
+    fn default() -> Self {
+        Self(Mutex::default())
+    }
+}
 
 impl<T: Clone> Kept<T> {
     pub fn get(&self, key: &str) -> Option<T> {

@@ -16,10 +16,32 @@ use super::kept::Kept;
 /// Longer than the longest wait after a refused call.
 const KEEPS_FOR: Duration = Duration::from_secs(900);
 
+trait Answer: Any + Clone + Debug + Send + Sync {
+    fn is_empty(&self) -> bool;
+}
+
+impl<T: Any + Clone + Debug + Send + Sync> Answer for Vec<T> {
+    fn is_empty(&self) -> bool {
+        Vec::is_empty(self)
+    }
+}
+
+impl Answer for BTreeMap<String, ExistingFile> {
+    fn is_empty(&self) -> bool {
+        BTreeMap::is_empty(self)
+    }
+}
+
+impl Answer for FileContent {
+    fn is_empty(&self) -> bool {
+        false
+    }
+}
+
 pub(super) struct Resuming {
     forge: Box<dyn Forge>,
     refused_at: Mutex<Option<Instant>>,
-    answers: Kept<Option<Arc<dyn Any + Send + Sync>>>,
+    answers: Kept<Arc<dyn Any + Send + Sync>>,
 }
 
 impl Resuming {
@@ -35,7 +57,7 @@ impl Resuming {
         answer
     }
 
-    async fn read_commits<T: Any + Clone + Debug + Send + Sync>(
+    async fn read_commits<T: Answer>(
         &self,
         commits: &[&str],
         arguments: &(dyn Debug + Sync),
@@ -47,15 +69,14 @@ impl Resuming {
         }
 
         let key = format!("{arguments:?}");
-        if let Some(answer) = self.answers.get(&key).flatten().and_then(|kept| kept.downcast_ref().cloned()) {
+        if let Some(answer) = self.answers.get(&key).and_then(|kept| kept.downcast_ref().cloned()) {
             return Ok(answer);
         }
         let answer = self.call(call).await?;
-        let printed = format!("{answer:?}");
         // A replica that does not have the commit yet can give an empty answer.
-        if !matches!(printed.as_str(), "[]" | "{}") {
-            let bytes = key.len() + printed.len();
-            self.answers.put(key, bytes, Some(Arc::new(answer.clone())));
+        if !answer.is_empty() {
+            let bytes = key.len() + format!("{answer:?}").len();
+            self.answers.put(key, bytes, Arc::new(answer.clone()));
         }
         Ok(answer)
     }

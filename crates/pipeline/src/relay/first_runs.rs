@@ -31,8 +31,8 @@ pub(super) async fn correct_ages(
 
     let old_paths: BTreeSet<&str> = chains.values().flatten().map(|moved| moved.from.as_str()).collect();
     let mut left = Vec::new();
-    if let Some(build) = builds.first().filter(|_| !old_paths.is_empty()) {
-        let branch = siblings::keys(store, &build.partition_key).await?;
+    if !old_paths.is_empty() {
+        let branch = siblings::keys(store, &builds[0].partition_key).await?;
         left = marks::of_paths(store, &old_paths).await?;
         left.retain(|run| branch.contains(&run.partition_key) && run.status.is_some() && !run.is_old);
     }

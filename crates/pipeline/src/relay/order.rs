@@ -229,9 +229,7 @@ async fn judged(
 fn has_lost_value(mark: &Mark, replaced: &[Replaced], lacks_list: bool) -> bool {
     // The commits up to the noted head came first, also if Muster has recorded them later.
     let is_hidden = |one: &&Replaced| one.is_removed || (lacks_list && one.next_sha != mark.head_sha);
-    let mut later =
-        replaced.iter().filter(is_hidden).map(|one| &one.value).filter(|value| value.path == mark.path && value.merged_at > mark.asked_at);
-    later.any(|value| mark.each_place().any(|place| place.touches(ChangedPlace(value.place.as_ref()))))
+    replaced.iter().filter(is_hidden).any(|one| one.value.merged_at > mark.asked_at && mark.touches_value(&one.value))
 }
 
 /// The change with only these of its places.

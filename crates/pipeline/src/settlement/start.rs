@@ -6,10 +6,8 @@ mod untouched;
 use model::decide::claim::render::Members;
 use model::decide::settle::fit::{self, has_same_files};
 use model::decide::settle::settlement::Start;
-use model::decide::values::order::Mark;
 use model::files::BaseFiles;
 use model::ids::BatchId;
-use model::request::ChangedPlace;
 use places::Places;
 use shared::read::marks;
 use shared::read::settle::batch::{self, Batch};
@@ -187,16 +185,9 @@ fn has_other_file(places: &Places, start: &BaseFiles, head: &BaseFiles) -> bool 
 async fn has_recorded_commit(store: &Store, batch: &Batch, members: &Members) -> Result<bool, StoreError> {
     let own = marks::of_ids(store, &Vec::from_iter(members.iter().map(|(operation, _)| operation.as_str()))).await?;
     let paths = own.iter().map(|mark| mark.path.as_str()).collect();
-    for value in Present::in_files(store, &batch.partition, &paths).await? {
-        if value.operation_id.is_some() || value.merged_at < batch.created_at || value.merge_sha == batch.start_sha {
-            continue;
-        }
-        let in_file = own.iter().filter(|mark| mark.path == value.path);
-        if in_file.flat_map(Mark::each_place).any(|place| place.touches(ChangedPlace(value.place.as_ref()))) {
-            return Ok(true);
-        }
-    }
-    Ok(false)
+    let mut later = Present::in_files(store, &batch.partition, &paths).await?;
+    later.retain(|value| value.operation_id.is_none() && value.merged_at >= batch.created_at && value.merge_sha != batch.start_sha);
+    Ok(later.iter().any(|value| own.iter().any(|mark| mark.touches_value(value))))
 }
 
 async fn has_changed_value(history: &mut History<'_>, since: &str, members: &Members) -> ForgeResult<bool> {

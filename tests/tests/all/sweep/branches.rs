@@ -189,7 +189,7 @@ async fn without_a_list_of_commits_an_earlier_batch_hides_no_person() {
 }
 
 #[tokio::test]
-async fn without_a_list_of_commits_a_waiting_build_follows_its_file_past_an_earlier_build() {
+async fn without_a_list_of_commits_a_build_follows_its_file_past_an_earlier_one() {
     const NEW_PATH: &str = "access/apps/store.yaml";
     for (tag, end) in [("v41", "MERGED"), ("hotfix", "REJECTED changed_by_others")] {
         let journey = shop().await;

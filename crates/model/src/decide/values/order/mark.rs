@@ -7,6 +7,7 @@ use edits::{Edit, folded};
 use super::places::PlaceTerms;
 use super::{Facts, Kind, Order, Ruling, Stage, Terms, judge};
 use crate::decide::values::Kept;
+use crate::decide::values::changed::Landed;
 use crate::ids::{BatchId, OperationId, PartitionKey, Principal, SubjectId, TargetKey};
 use crate::moment::Moment;
 use crate::request::ChangedPlace;
@@ -123,6 +124,10 @@ impl Mark {
 
     pub fn touches(&self, other: &Self) -> bool {
         self.is_in_file_of(other) && self.each_place().any(|own| other.each_place().any(|place| own.touches(place)))
+    }
+
+    pub fn touches_value(&self, value: &Landed) -> bool {
+        self.path == value.path && self.each_place().any(|own| own.touches(ChangedPlace(value.place.as_ref())))
     }
 
     pub fn covers_place(&self, place: ChangedPlace<'_>) -> bool {

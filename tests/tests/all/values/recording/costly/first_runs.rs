@@ -117,6 +117,22 @@ async fn a_reset_also_forgets_the_numbers_that_a_move_has_left_behind() {
 }
 
 #[tokio::test]
+async fn a_reset_leaves_the_builds_for_the_old_path_on_another_branch() {
+    let journey = named_shop().await;
+    journey.forge.git(&["branch", "staging", "main"]).expect("a branch");
+    let staging = json!({ "partition": "staging", "project": "acme/access", "target_branch": "staging", "allowed_prefixes": ["access/"] });
+    assert_eq!(order(&journey, "set_partition", staging).await["outcome"], "done");
+    assert_eq!(order(&journey, "set_target", json!({ "target_key": "staging", "partition": "staging" })).await["outcome"], "done");
+    landed(&journey, build(46, SHOP)).await;
+    journey.world.admitted(Request { target: target("staging"), ..build(9, SHOP) }).await;
+    moved(&journey, "v46").await;
+
+    let reset = json!({ "target_key": "default", "path": STORE, "keys": ["tag"] });
+    assert_eq!(order(&journey, "reset_sequence", reset).await["outcome"], "done");
+    assert_eq!(journey.world.count("place_mark WHERE sequence = 9").await, 1);
+}
+
+#[tokio::test]
 async fn a_withdrawn_build_does_not_make_a_lower_one_older() {
     let journey = shop().await;
     let wrong = sent(&journey, build(5000, SHOP)).await;
