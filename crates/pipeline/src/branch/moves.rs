@@ -3,6 +3,7 @@
 mod carry;
 mod equal;
 mod halves;
+mod inner;
 mod left_holds;
 mod passed;
 mod rename;
@@ -51,6 +52,8 @@ pub(super) struct Comparison<'c> {
     pub files: &'c [FileDifference],
     /// The batch whose merge is `before`, if the head has left that merge behind.
     pub passed: Option<&'c RecentBatch>,
+    /// Single commits between `before` and `after` may show more, and the forge is asked for them.
+    pub has_inner_commits: bool,
 }
 
 impl Comparison<'_> {
@@ -116,15 +119,14 @@ pub(super) async fn find(relay: &Relay, project: &ProjectRef, comparison: &Compa
 }
 
 async fn search_and_store(relay: &Relay, project: &ProjectRef, comparison: &Comparison<'_>) -> Result<(), EffectError> {
-    let left = comparison.unpaired();
     let partitions = &partitions_of(&relay.store, project).await?;
-    let texts = Texts::new(relay, project, partitions);
-    let added = left.added.clone();
-    let mut search = Search { relay, project, partitions, comparison, texts, left, added, rows: Vec::new(), possible: Vec::new() };
+    let mut search = Search::new(relay, project, partitions, comparison);
 
-    Box::pin(search.pair_replaced_files()).await?;
-    search.pair_equal_files().await?;
-    search.pair_edited_files().await?;
+    search.pair_within_comparison().await?;
+    if comparison.has_inner_commits {
+        Box::pin(search.pair_by_inner_commits()).await?;
+    }
+    search.add_doubtful_pairs();
     search.find_reused_paths().await?;
     let ended_halves = search.complete_halves().await?;
 
@@ -152,7 +154,14 @@ fn outrun(project: &ProjectRef) -> EffectError {
     ForgeError::Busy { detail: format!("another process has changed the moved files of the branch {}", project.target_branch) }.into()
 }
 
-impl Search<'_> {
+impl<'s> Search<'s> {
+    fn new(relay: &'s Relay, project: &'s ProjectRef, partitions: &'s [Partition], comparison: &'s Comparison<'s>) -> Self {
+        let left = comparison.unpaired();
+        let texts = Texts::new(relay, project, partitions);
+        let added = left.added.clone();
+        Self { relay, project, partitions, comparison, texts, left, added, rows: Vec::new(), possible: Vec::new() }
+    }
+
     fn is_owned(&self, path: &str) -> bool {
         self.partitions.iter().any(|partition| is_allowed(path, &partition.settings.allowed_prefixes))
     }
@@ -175,6 +184,13 @@ impl Search<'_> {
         }
     }
 
+    /// Pairs the files by their contents before and after the comparison.
+    async fn pair_within_comparison(&mut self) -> Result<(), EffectError> {
+        Box::pin(self.pair_replaced_files()).await?;
+        self.pair_equal_files().await?;
+        Ok(self.pair_edited_files().await?)
+    }
+
     async fn pair_equal_files(&mut self) -> Result<(), EffectError> {
         let first = self.rows.len();
         for (from, to) in self.left.take_equal() {
@@ -183,27 +199,32 @@ impl Search<'_> {
         self.doubt_equal_by_chance(first, &[]).await
     }
 
-    async fn pair_edited_files(&mut self) -> ForgeResult<()> {
+    /// The deleted and the added files that are left to compare. `None`: no pair of them would concern a partition.
+    fn files_to_compare(&self) -> Option<(Vec<File>, Vec<File>)> {
         let deleted = self.comparable(&self.left.deleted);
         let added = self.comparable(&self.left.added);
         let concerns_partition = deleted.iter().chain(&added).any(|(path, _)| self.is_owned(path));
-        if deleted.is_empty() || added.is_empty() || !concerns_partition {
-            return Ok(());
-        }
+        (!deleted.is_empty() && !added.is_empty() && concerns_partition).then_some((deleted, added))
+    }
 
+    async fn pair_edited_files(&mut self) -> ForgeResult<()> {
+        let Some((deleted, added)) = self.files_to_compare() else { return Ok(()) };
         if deleted.len() <= COMPARED_TEXTS_MAX && added.len() <= COMPARED_TEXTS_MAX {
-            self.texts.read(self.comparison.before, deleted.clone()).await?;
+            self.texts.read(self.comparison.before, deleted).await?;
             self.texts.read(self.comparison.after, added).await?;
             for pair in self.left.take_edited(&self.texts.outlines) {
                 self.add(pair);
             }
         }
+        Ok(())
+    }
 
+    fn add_doubtful_pairs(&mut self) {
+        let Some((deleted, _)) = self.files_to_compare() else { return };
         for (path, _) in &deleted {
             let candidates = self.left.doubtful(path, &self.texts.outlines);
             self.possible.extend(candidates.iter().skip(DOUBTFUL_ROWS_MAX).map(|pair| (pair.from.clone(), pair.to.clone())));
             candidates.into_iter().take(DOUBTFUL_ROWS_MAX).for_each(|pair| self.add(pair));
         }
-        Ok(())
     }
 }

@@ -84,7 +84,11 @@ pub(super) fn has_failed(row: &Unread) -> bool {
 pub(super) fn is_final(row: &Unread, error: &ForgeError) -> bool {
     // The row has only the beginning of a long error.
     let is_repeated = row.last_error.as_ref().is_some_and(|last| error.to_string().starts_with(last));
-    is_repeated && row.attempts >= REFUSALS_MAX && row.age_s >= REFUSED_MIN_S
+    is_repeated && has_used_up_attempts(row)
+}
+
+pub(super) fn has_used_up_attempts(row: &Unread) -> bool {
+    row.attempts >= REFUSALS_MAX && row.age_s >= REFUSED_MIN_S
 }
 
 /// The pause after so many attempts.

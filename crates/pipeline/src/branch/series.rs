@@ -13,7 +13,7 @@ use shared::read::sweep::unread::{Unread, UnreadFile, Work, WorkKind};
 use super::left::BEHIND_LINE;
 use super::line::{Line, parts};
 use super::moves::{self, Comparison, PATH_BYTES_MAX};
-use super::next::{PART_FILES, is_final, is_unlisted};
+use super::next::{PART_FILES, has_used_up_attempts, is_final, is_unlisted};
 use super::reader::{Compared, Reader};
 use super::{Moved, accesses, own, partitions_of, read, rewrites, values};
 use crate::forge::{FileDifference, ForgeError, ForgeResult};
@@ -136,8 +136,15 @@ impl Reader<'_> {
         let moved = self.commits_since(row, &head).await?;
         let (before, after) = (&work.before_sha, &work.after_sha);
         let author = Line::of(&moved).author_between(before, after);
-        let comparison = Comparison { number: row.id, before, after, author, files: &files, passed: passed.as_ref() };
-        let found = moves::find(self.relay, self.project, &comparison).await?;
+        let has_inner_commits = !moved.commits.iter().any(|commit| commit.id == *after && commit.parents == [before.as_str()]);
+        let comparison = Comparison { number: row.id, before, after, author, files: &files, passed: passed.as_ref(), has_inner_commits };
+        let found = match moves::find(self.relay, self.project, &comparison).await {
+            // The forge may refuse these commits for good.
+            Err(EffectError::Forge(error)) if has_inner_commits && read::may_last(&error) && has_used_up_attempts(row) => {
+                moves::find(self.relay, self.project, &Comparison { has_inner_commits: false, ..comparison }).await?
+            }
+            found => found?,
+        };
 
         // An earlier commit may have made the first half of a move.
         let moving: BTreeSet<&String> = found.iter().flat_map(|found| [&found.from, &found.to]).collect();

@@ -15,6 +15,7 @@ macro_rules! wrap_forge {
                 [commit] read_file(project: &ProjectRef, commit: &str, path: &str, blob_id: &str) -> FileContent;
                 [commit] read_many(project: &ProjectRef, commit: &str, files: &[(String, String)]) -> Vec<String>;
                 [start, head] commits_between(project: &ProjectRef, start: &str, head: &str) -> Vec<Commit>;
+                [head] commits_of_file(project: &ProjectRef, head: &str, path: &str, most: usize) -> Vec<Commit>;
                 [before, after] changed_files(project: &ProjectRef, before: &str, after: &str) -> Vec<FileDifference>;
             },
             {
@@ -31,7 +32,6 @@ macro_rules! wrap_forge {
                 ensure_comment(project: &ProjectRef, iid: u64, comment: &Comment) -> ();
                 merge_base(project: &ProjectRef, head_sha: &str, compared_sha: &str) -> Option<String>;
                 target_contains(project: &ProjectRef, carried: &Carried) -> Containment;
-                commits_of_file(project: &ProjectRef, head: &str, path: &str, most: usize) -> Vec<Commit>;
                 is_on_target(project: &ProjectRef, commit: &str) -> bool;
                 target_health(project: &ProjectRef, commit: &str) -> TargetHealth;
                 branch_checks(project: &ProjectRef, commit: &str) -> Vec<BranchCheck>;

@@ -43,8 +43,6 @@ pub struct Team {
     /// Muster says that the pipeline fails for everybody.
     has_outage: bool,
     is_frozen: bool,
-    /// The forge has refused to list commits in this history.
-    had_no_list: bool,
     /// When Muster last accepted a request, in the whole seconds of Git.
     last_sent_s: u64,
     /// What has happened, in plain words. A step that finds nothing to act on adds no line.
@@ -74,7 +72,6 @@ impl Team {
             is_paused: false,
             has_outage: false,
             is_frozen: false,
-            had_no_list: false,
             last_sent_s: 0,
             diary: Vec::new(),
             actions: 0,
@@ -126,7 +123,7 @@ impl Team {
             Kind::Entry => self.edit_entry(self.place(words), Some(words[2]).filter(|role| *role != "none")).await?,
             Kind::Undo => self.undo().await,
             Kind::Copy => self.copy().await?,
-            Kind::Move => self.move_file(File { name: words[0] }).await?,
+            Kind::Move => self.move_file(File { name: words[0] }).await,
             Kind::Replace => self.replace_service(File { name: words[0] }).await?,
             Kind::Return => self.move_and_return(File { name: words[0] }).await?,
             Kind::Swap => self.swap(File { name: words[0] }, words[1] == "chain").await?,

@@ -8,6 +8,7 @@ mod costly {
     mod equal_files;
     mod first;
     mod first_runs;
+    mod inner_commits;
     mod layouts;
     mod left_holds;
     mod moved_files;

@@ -26,6 +26,8 @@ pub async fn all_changed_files_are_listed_and_one_costs_few_calls(kind: ForgeKin
         let commits = forge.commits_of_file(project, &third, path, most).await.expect("a list");
         assert_eq!(commits.iter().map(|commit| &commit.id).collect::<Vec<_>>(), expected);
     }
+    let of_moved = forge.commits_of_file(project, &third, "a/b/old", 5).await.expect("a list");
+    assert_eq!((&of_moved[0].id, &of_moved[0].parents), (&second, &vec![first.clone()]), "the commit that has deleted a path");
 
     tested.force_push(&first).await;
     let backward = forward.map(|file| FileDifference { path: file.path, before: file.after, after: file.before });

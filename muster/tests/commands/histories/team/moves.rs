@@ -1,10 +1,8 @@
 //! The steps in which people move a file, or only seem to.
 
 use super::Team;
-use crate::histories::branch::Cause;
 use crate::histories::files::{File, Files, Place, STRANGER};
-use crate::histories::judge::{BEHIND, Verdict, moves};
-use crate::histories::patience::Patience;
+use crate::histories::judge::{Verdict, moves};
 
 /// The text of another service or another team, in the form of this file.
 fn text_of_stranger(like: File, name: &str) -> String {
@@ -20,38 +18,12 @@ fn text_of_stranger(like: File, name: &str) -> String {
 }
 
 impl Team {
-    pub(super) async fn move_file(&mut self, file: File) -> Verdict {
+    pub(super) async fn move_file(&mut self, file: File) {
         let mut files = self.seen.branch.files().clone();
         let to = files.other_path(file);
-        let Some(text) = files.0.remove(&files.path(file)) else { return Ok(()) };
+        let Some(text) = files.0.remove(&files.path(file)) else { return };
         files.0.insert(to, text);
-
-        let must_wait = self.may_be_doubtful(file);
-        if must_wait {
-            self.wait_for_reader().await?;
-        }
         self.commit(files).await;
-        if must_wait {
-            self.wait_for_reader().await?;
-        }
-        Ok(())
-    }
-
-    /// Whether Muster may see the move and another role as one step. That move is doubtful, and the judge follows only sure moves.
-    fn may_be_doubtful(&self, file: File) -> bool {
-        let mut since_rest = self.seen.branch.after(self.seen.rest_before(self.seen.now + 1));
-        let was_rewritten = since_rest.any(|state| state.cause == Cause::ForcePush && state.changed.iter().any(|place| place.file == file));
-        !file.is_app() && (was_rewritten || self.had_no_list)
-    }
-
-    /// Waits until Muster has stored the head. It may not have read the files yet.
-    async fn wait_for_reader(&self) -> Verdict {
-        let at_head = format!("branch_position WHERE head_sha = '{}'", self.seen.branch.head().commit);
-        let mut patience = Patience::new();
-        while self.muster.world.count(&at_head).await == 0 {
-            patience.wait(&self.muster, BEHIND, "it has not stored the head").await?;
-        }
-        Ok(())
     }
 
     /// The new service has the same lines, but another image and tag. Afterwards, the old one must have kept all that it had.
@@ -118,7 +90,7 @@ impl Team {
             return Ok(());
         }
         let was_held = moves::is_held(&self.muster, &before.path(file)).await;
-        self.move_file(file).await?;
+        self.move_file(file).await;
         self.muster.read_branch().await?;
 
         let moved = self.seen.branch.files().clone();

@@ -11,7 +11,6 @@ const ASKERS: usize = 3;
 impl Team {
     pub(super) fn disturb_forge(&mut self, trouble: &str) {
         if self.forge.disturb(trouble) {
-            self.had_no_list |= trouble == "commits";
             self.act(&format!("the forge has trouble: {trouble}"));
         }
     }

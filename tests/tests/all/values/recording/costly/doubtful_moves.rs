@@ -8,7 +8,7 @@ use super::moved_files::{STORE, build, commit, held, hold_in, move_file};
 use crate::places::{CORE, finish, grant_with, order, teams, with_places};
 use crate::values::recording::*;
 
-fn service(line: &str, tag: &str) -> String {
+pub(super) fn service(line: &str, tag: &str) -> String {
     format!("tag: {tag}\n{line}\nreplicas: 2\nport: 80\ncpu: 100m\nmemory: 64Mi\n")
 }
 

@@ -1,0 +1,138 @@
+//! A rename in its own commit is a sure move, also if Muster reads it together with an edit.
+
+use local::gitlab::Fault;
+use pipeline::branch::{follow, follow_all, followed};
+
+use super::doubtful_moves::service;
+use super::moved_files::{STORE, commit, held};
+use crate::values::recording::*;
+
+const BETWEEN: &str = "access/between.yaml";
+
+/// Why Muster reads several commits as one.
+#[derive(Debug, Clone, Copy)]
+enum Span {
+    ForcePush,
+    NoList,
+    MergedBranch,
+}
+
+type Files<'f> = &'f [(&'f str, Option<&'f str>)];
+
+fn git(journey: &Journey, line: &str) -> String {
+    let line = format!("-c user.name=dora -c user.email=dora@example.com {line}");
+    journey.forge.git(&Vec::from_iter(line.split(' '))).expect("git answers").trim().to_owned()
+}
+
+/// The file is held at its first path, and then these commits arrive.
+async fn held_shop_with(span: Span, commits: &[Files<'_>]) -> Journey {
+    let journey = shop().await;
+    push(&journey, &[(SHOP, &service("image: fax", "v1"))]).await;
+    landed(&journey, hold(&[("tag", "v8")])).await;
+    follow_all(&journey.relay).await;
+    let start = git(&journey, "rev-parse main");
+
+    if let Span::ForcePush = span {
+        push(&journey, &[("notes.txt", "A mistake.\n")]).await;
+        follow_all(&journey.relay).await;
+        git(&journey, &format!("update-ref refs/heads/main {start}"));
+    }
+    for files in commits {
+        commit(&journey, files).await;
+    }
+
+    match span {
+        Span::ForcePush => {}
+        Span::NoList => {
+            journey.forge.inject(Fault::broken("GET", &format!("ref_name={start}..")).times(1_000));
+            let project = followed(&journey.relay.store).await.expect("the branch").remove(0);
+            deadline::until("a read without the list", async || follow(&journey.relay, &project).await.ok()).await;
+        }
+        Span::MergedBranch => {
+            let merge = git(&journey, &format!("commit-tree main^{{tree}} -p {start} -p main -m Merge"));
+            git(&journey, &format!("update-ref refs/heads/main {merge}"));
+        }
+    }
+    journey
+}
+
+async fn renamed_and_edited(span: Span) -> Journey {
+    let (old, new) = (service("image: fax", "v8"), service("image: telefax", "v8"));
+    held_shop_with(span, &[&[(SHOP, None), (STORE, Some(&old))], &[(STORE, Some(&new))]]).await
+}
+
+#[tokio::test]
+async fn a_hold_follows_a_rename_that_is_read_together_with_an_edit() {
+    for span in [Span::ForcePush, Span::NoList, Span::MergedBranch] {
+        let journey = renamed_and_edited(span).await;
+        assert_eq!(held(&journey).await, format!("default {STORE}"), "{span:?}");
+        assert_eq!(journey.world.count("file_move").await, 1, "{span:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_hold_follows_two_renames_and_not_the_next_file_at_the_path_in_between() {
+    let (edited, new, other) = (service("image: fax\nzone: eu", "v8"), service("image: telefax", "v8"), service("image: chat", "v1"));
+    let renames: [Files<'_>; 2] = [&[(SHOP, Some(&edited))], &[(SHOP, None), (BETWEEN, Some(&edited))]];
+    let second: Files<'_> = &[(BETWEEN, None), (STORE, Some(&edited))];
+    let edit: Files<'_> = &[(STORE, Some(&new))];
+    let stories: [(&str, &[Files<'_>]); 4] = [
+        ("the path stays free", &[second, edit]),
+        ("a later commit uses it", &[second, edit, &[(BETWEEN, Some(&other))]]),
+        ("the second rename uses it", &[&[(BETWEEN, Some(&other)), (STORE, Some(&edited))], edit]),
+        ("another file passes it", &[second, edit, &[(BETWEEN, Some(&other))], &[(BETWEEN, None), ("access/chat.yaml", Some(&other))]]),
+    ];
+    for (story, rest) in stories {
+        let journey = held_shop_with(Span::ForcePush, &[&renames, rest].concat()).await;
+        assert_eq!(held(&journey).await, format!("default {STORE}"), "{story}");
+    }
+}
+
+#[tokio::test]
+async fn a_rename_before_the_comparison_moves_no_later_file_of_that_path() {
+    let journey = shop().await;
+    commit(&journey, &[(SHOP, None), (STORE, Some(&text("v40", "one")))]).await;
+    let renamed = git(&journey, "rev-parse main");
+    follow_all(&journey.relay).await;
+    for files in [[(STORE, None)], [(SHOP, Some("tag: first\nzone: eu\n"))]] {
+        commit(&journey, &files).await;
+        follow_all(&journey.relay).await;
+    }
+    landed(&journey, hold(&[("tag", "v8")])).await;
+
+    git(&journey, &format!("update-ref refs/heads/main {renamed}"));
+    assert_eq!(held(&journey).await, format!("default {SHOP}"));
+}
+
+#[tokio::test]
+async fn a_hold_stays_if_no_single_commit_has_moved_its_file() {
+    let (old, other) = (service("image: fax", "v8"), service("image: chat", "v1"));
+    let stories: [(&str, &[Files<'_>]); 3] = [
+        ("another service has come", &[&[(SHOP, None), (STORE, Some(&other))], &[("notes.txt", Some("New.\n"))]]),
+        ("another service has taken the path, and has moved", &[&[(SHOP, Some(&other))], &[(SHOP, None), (STORE, Some(&other))]]),
+        ("the moved file is deleted", &[&[(SHOP, None), (BETWEEN, Some(&old))], &[(BETWEEN, None)], &[(STORE, Some(&other))]]),
+    ];
+    for (story, commits) in stories {
+        assert_eq!(held(&held_shop_with(Span::ForcePush, commits).await).await, format!("default {SHOP}"), "{story}");
+    }
+}
+
+#[tokio::test]
+async fn the_search_waits_for_the_commits_of_a_file_unless_the_forge_refuses_them_for_good() {
+    for (is_for_good, path) in [(false, STORE), (true, SHOP)] {
+        let journey = renamed_and_edited(Span::MergedBranch).await;
+        journey.forge.inject(Fault::broken("GET", "shop.yaml&per_page=21").times(1_000));
+        follow_all(&journey.relay).await;
+        assert_eq!(journey.world.count("file_move").await, 0);
+
+        if is_for_good {
+            journey.world.sql("UPDATE unread_work SET attempts = 10, found_at = found_at - INTERVAL 1 HOUR", ()).await;
+        } else {
+            journey.forge.clear_faults();
+        }
+        let project = followed(&journey.relay.store).await.expect("the branch").remove(0);
+        follow(&journey.relay, &project).await.expect("a read");
+
+        assert_eq!((held(&journey).await, journey.world.count("unread_work").await), (format!("default {path}"), 0));
+    }
+}
