@@ -251,6 +251,34 @@
   replacement: ""
   killers: [scenarios::stale_writes::a_command_follows_the_state_machine_or_changes_nothing]
 
+- id: S-block-failing-active
+  what: "a merged batch that was failing is still active"
+  statement: block.block_failing_batch
+  text: " AND status IN (1, 4)"
+  replacement: ""
+  killers: [scenarios::stale_writes::a_command_follows_the_state_machine_or_changes_nothing]
+
+- id: S-block-failing-failing
+  what: "a merged batch that was failing is still failing"
+  statement: block.block_failing_batch
+  text: " AND fail_code IS NOT NULL"
+  replacement: ""
+  equivalent: "the statement is chosen by `fail_code` of the batch's row, which the transaction has locked"
+
+- id: S-block-failing-ends
+  what: "a blocked batch is no longer failing"
+  statement: block.block_failing_batch
+  text: "fail_code = NULL, fail_cause = NULL, fail_at = NULL, "
+  replacement: ""
+  killers: [operate::ops::costly::contradicted::a_failing_batch_whose_merge_is_not_in_git_is_blocked_after_its_time_limit]
+
+- id: R-block-failing-merged
+  what: "only a merge stops the failure of a batch"
+  file: shared/src/transactions/settle/block.rs
+  text: "is_after_merge(&self.code)"
+  replacement: "true"
+  killers: [scenarios::stale_writes::a_command_follows_the_state_machine_or_changes_nothing]
+
 - id: S-unblock-blocked
   what: "the batch is BLOCKED"
   statement: unblock.run_blocked_unfailing_batch
@@ -2163,6 +2191,13 @@
   text: "matches!(mark.stage(), Stage::Proposed | Stage::Waiting | Stage::InBatch)"
   replacement: "false"
   killers: [values::holding::a_reset_waits_for_numbered_changes_and_lets_a_lower_number_in]
+
+- id: R-reset-own-branch
+  what: "a reset forgets only the numbers of its own branch"
+  file: shared/src/transactions/values/reset_sequence.rs
+  text: "branch.contains(&mark.partition_key)"
+  replacement: "true"
+  killers: [values::recording::costly::first_runs::a_reset_leaves_the_builds_for_the_old_path_on_another_branch]
 
 - id: R-recover-without-marks
   what: "a change without its marks cannot wait again"
@@ -4426,7 +4461,7 @@
 - id: R-merged-content
   what: "other content on the target is no success"
   file: crates/model/src/decide/settle/settlement.rs
-  within: "_ => Next::Block { code: MERGED_OTHER_CONTENT }"
+  within: "Next::Wait,\n        Some(OnTarget::OtherContent) => Next::Block { code: MERGED_OTHER_CONTENT }"
   text: "Next::Block { code: MERGED_OTHER_CONTENT }"
   replacement: "Next::Succeed"
   killers: [scenarios::journeys::a_merge_with_other_content_blocks_the_batch_and_partition, settle::settlement_table::the_document_shows_every_cell_as_it_is_decided]

@@ -109,6 +109,8 @@ macro_rules! commands {
             FailHalving: "fail",
             FailAsOrdered: "fail_as_ordered",
             Block: "block",
+            /// Of a batch that was merged during its withdrawal.
+            BlockFailing: "block",
             Unblock: "unblock",
             WithdrawMember: "withdraw",
             WithdrawWaiting: "withdraw",

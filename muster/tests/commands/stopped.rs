@@ -75,7 +75,7 @@ async fn status_and_doctor_show_a_blocked_batch_and_a_failed_revoke() {
 }
 
 #[tokio::test]
-async fn an_operator_can_accept_a_batch_that_was_merged_with_other_content_during_its_withdrawal() {
+async fn a_merge_with_other_content_blocks_a_batch_that_was_being_withdrawn() {
     let journey = Journey::new().await;
     journey.forge.set_knobs(|knobs| knobs.merged_other_content = 1);
     let ann = journey.world.admitted(grant("ann", "db")).await;
@@ -83,13 +83,17 @@ async fn an_operator_can_accept_a_batch_that_was_merged_with_other_content_durin
     journey.armed(batch).await;
     until("the merge", async || (journey.forge.merge_requests()[0].state == MrState::Merged).then_some(())).await;
     let _ = journey.world.run(&begin_fail(batch, FailCause::Infrastructure)).await;
-    assert_eq!(journey.settle(batch).await, Progress::Waiting);
+    assert_eq!(journey.settle(batch).await, Progress::Blocked);
     let server = Server::start(&journey, &[]).await;
 
     let status = server.run(&["status"]).await.out;
     assert!(status.contains(&format!("batch {batch} was merged with different content")), "{status}");
+    for command in [&["status"][..], &["show", &ann.to_string()], &["show", &batch.to_string()], &["why", &ann.to_string()]] {
+        let said = server.run(command).await.out;
+        assert!(said.contains("operator") && !said.contains("withdrawn") && !said.contains("failing"), "{command:?}: {said}");
+    }
     let why = server.run(&["why", &batch.to_string()]).await.out;
-    assert!(why.contains("needs an operator: the forge has merged it") && why.contains(&format!("muster accept {batch} -m")), "{why}");
+    assert!(why.contains("needs an operator") && why.contains(&format!("muster accept {batch} -m")), "{why}");
 
     let accepted = server.run(&["accept", &batch.to_string(), "--yes", "-m", "the file is right"]).await;
     assert_eq!((accepted.code, journey.status_of(&ann).await.as_str()), (Some(0), "MERGED"), "{accepted:?}");

@@ -37,7 +37,7 @@ impl Command {
     fn batch(self) -> Batch {
         match self {
             Self::Unblock => Batch::Blocked,
-            Self::FailRequeueing => Batch::Failing(FailCause::Infrastructure),
+            Self::FailRequeueing | Self::BlockFailing => Batch::Failing(FailCause::Infrastructure),
             Self::FailRejecting => Batch::Failing(FailCause::Rejected),
             Self::FailHalving => Batch::Failing(FailCause::Content),
             Self::Claim | Self::LateMerge => Batch::Failed(FailCause::Infrastructure),

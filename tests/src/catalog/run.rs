@@ -5,6 +5,7 @@ use std::pin::Pin;
 
 use model::batch_step::BatchStep;
 use model::decide::operate::forgotten::Forgotten;
+use model::decide::settle::settlement::MERGED_OTHER_CONTENT;
 use model::decide::values::Kept;
 use model::decide::values::changed::ValueChange;
 use model::decide::values::moves::Pair;
@@ -46,6 +47,7 @@ use shared::transactions::operate::set_target::SetTarget;
 use shared::transactions::operate::store_rules::{NoteRules, StoreRules};
 use shared::transactions::settle::accept_head::AcceptHead;
 use shared::transactions::settle::begin_fail::BeginFail;
+use shared::transactions::settle::block::Block;
 use shared::transactions::settle::close_failed::CloseFailed;
 use shared::transactions::settle::fail_as_ordered::FailAsOrdered;
 use shared::transactions::settle::note_look::{Found, NoteLook};
@@ -179,6 +181,7 @@ impl Command {
                 spawned(store, FailAsOrdered { by: by.to_owned(), ..transaction })
             }
             Self::Block => spawned(store, block(batch)),
+            Self::BlockFailing => spawned(store, Block { code: MERGED_OTHER_CONTENT.into(), ..block(batch) }),
             Self::Unblock => spawned(store, Unblock { batch }),
             Self::WithdrawMember => spawned(store, withdraw(&cast.member)),
             Self::WithdrawWaiting => spawned(store, withdraw(&cast.waiting)),

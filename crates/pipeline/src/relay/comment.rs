@@ -3,6 +3,7 @@
 //! A comment never stops a batch. If the forge refuses it, only the log says so.
 
 use model::codes::sentence;
+use model::decide::settle::settlement::is_after_merge;
 use model::ids::BatchId;
 use model::state::FailCause;
 use shared::StoreError;
@@ -71,9 +72,13 @@ fn closed(words: ForgeWords, batch: &Batch, cause: FailCause, successor: Option<
 /// The message can have the names of files that others have pushed, so it stands in code.
 fn blocked(batch: &Batch) -> String {
     let id = batch.id;
+    let advice = if batch.code.as_deref().is_some_and(is_after_merge) {
+        format!("`muster why {id}` names the commands that end the batch.")
+    } else {
+        format!("After the cause is removed, `muster unblock {id}` continues. `muster requeue {id}` makes the batch again on a new branch.")
+    };
     format!(
-        "Muster has blocked batch {id}{}.\n\n~~~text\nDetails: {}\n~~~\n\nAll requests of the partition wait for an operator. \
-         After the cause is removed, `muster unblock {id}` continues. `muster requeue {id}` makes the batch again on a new branch.",
+        "Muster has blocked batch {id}{}.\n\n~~~text\nDetails: {}\n~~~\n\nAll requests of the partition wait for an operator. {advice}",
         because(batch.code.as_deref()),
         inert(batch.message.as_deref().unwrap_or_default())
     )

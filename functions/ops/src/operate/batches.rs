@@ -7,7 +7,7 @@ use std::time::Instant;
 
 use api::ops::batches::{BatchState, Settlement};
 use model::decide::settle::job_output::Findings;
-use model::decide::settle::settlement::{MERGED_NOT_ON_TARGET, MERGED_OTHER_CONTENT};
+use model::decide::settle::settlement::is_after_merge;
 use model::ids::BatchId;
 use model::state::{BatchStatus, FailCause};
 use pipeline::forge::MrState;
@@ -88,7 +88,7 @@ pub async fn end(relay: &Relay, mut fields: Fields, ending: Ending, stop_at: Ins
 /// A merged merge request cannot be withdrawn, so its batch would fail for ever.
 async fn refusal_as_merged(relay: &Relay, id: BatchId) -> Result<Option<String>, StoreError> {
     let Some(batch) = batch::find(&relay.store, id).await? else { return Ok(None) };
-    if batch.status != BatchStatus::Blocked || !matches!(batch.code.as_deref(), Some(MERGED_OTHER_CONTENT | MERGED_NOT_ON_TARGET)) {
+    if batch.status != BatchStatus::Blocked || !batch.code.as_deref().is_some_and(is_after_merge) {
         return Ok(None);
     }
     // A merge that was cut off can leave the merge request open.

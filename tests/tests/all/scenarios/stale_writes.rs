@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use model::batch_step::BatchStep;
+use model::decide::settle::settlement::MERGED_OTHER_CONTENT;
 use model::ids::BatchId;
 use model::state::{BatchStatus, FailCause};
 use muster_tests::deadline::within;
@@ -10,6 +11,7 @@ use muster_tests::probes::{At, Pause};
 use muster_tests::*;
 use mysql_async::prelude::Queryable;
 use shared::transactions::settle::batch_row::SettleOutcome;
+use shared::transactions::settle::block::Block;
 use shared::transactions::settle::note_progress::{NoteProgress, NoteProgressOutcome};
 use shared::transactions::settle::record_merge_request::RecordMergeRequestOutcome;
 use shared::transactions::settle::record_render::RecordRenderOutcome;
@@ -55,7 +57,7 @@ impl Met {
 }
 
 /// Every command that may change a batch, by its name.
-const COMMANDS: [&str; 7] = ["succeed", "begin_fail", "fail", "block", "unblock", "record_render", "note_progress"];
+const COMMANDS: [&str; 8] = ["succeed", "begin_fail", "fail", "block", "block_merged", "unblock", "record_render", "note_progress"];
 
 /// Runs a command. Returns whether it was preempted, with the state in its outcome, if there is one.
 async fn preempted(world: &World, command: &str, batch: BatchId) -> Option<Option<BatchStatus>> {
@@ -64,6 +66,7 @@ async fn preempted(world: &World, command: &str, batch: BatchId) -> Option<Optio
         "begin_fail" => world.run(&begin_fail(batch, FailCause::Rejected)).await,
         "fail" => world.run(&fail(batch, "late")).await,
         "block" => world.run(&block(batch)).await,
+        "block_merged" => world.run(&Block { code: MERGED_OTHER_CONTENT.into(), ..block(batch) }).await,
         "unblock" => world.run(&Unblock { batch }).await,
         "record_render" => {
             return match world.run(&record_render(batch)).await {
@@ -90,8 +93,8 @@ async fn preempted(world: &World, command: &str, batch: BatchId) -> Option<Optio
 /// The edges of the batch's state machine: the commands that are allowed in each state.
 fn allowed(met: Met) -> &'static [&'static str] {
     match met {
-        Met::Running => &["succeed", "begin_fail", "block", "record_render", "note_progress"],
-        Met::Failing | Met::BlockedFailing => &["succeed", "fail"],
+        Met::Running => &["succeed", "begin_fail", "block", "block_merged", "record_render", "note_progress"],
+        Met::Failing | Met::BlockedFailing => &["succeed", "fail", "block_merged"],
         Met::Blocked => &["succeed", "begin_fail", "unblock"],
         Met::Succeeded | Met::Failed => &[],
     }

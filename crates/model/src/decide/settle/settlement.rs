@@ -18,6 +18,11 @@ pub const MERGED_OTHER_CONTENT: &str = "merged_other_content";
 /// Code of a batch that the forge calls merged, while Git does not find it.
 pub const MERGED_NOT_ON_TARGET: &str = "merged_not_on_target";
 
+/// Whether the code says that the batch was merged. It then cannot be withdrawn or go on.
+pub fn is_after_merge(code: &str) -> bool {
+    matches!(code, MERGED_OTHER_CONTENT | MERGED_NOT_ON_TARGET)
+}
+
 /// Code of a batch whose merge the forge has begun, and has not finished in time.
 pub const LOCKED_PAST_DEADLINE: &str = "locked_past_deadline";
 
@@ -143,9 +148,12 @@ fn by_status(batch: &BatchState, merge_request: &MergeRequestState, asked: Fetch
     match (batch.status, batch.failing) {
         (BatchStatus::Succeeded, _) => Next::Ended,
         (BatchStatus::Failed, _) => after_failure(merge_request, asked),
-        (BatchStatus::Running | BatchStatus::Blocked, true) => finish_failing(merge_request, asked),
+        (BatchStatus::Running | BatchStatus::Blocked, true) => finish_failing(batch, merge_request, asked),
         (BatchStatus::Running, false) => confirm(run(batch, merge_request, asked), asked),
-        (BatchStatus::Blocked, false) => confirm(hold(merge_request), asked),
+        (BatchStatus::Blocked, false) => match confirm(hold(merge_request), asked) {
+            Next::Block { .. } => Next::Wait,
+            next => next,
+        },
     }
 }
 
@@ -157,25 +165,20 @@ fn after_failure(merge_request: &MergeRequestState, asked: FetchedFacts) -> Next
     }
 }
 
-/// A failing batch ends only when its merge request is final and Git has been asked.
-fn finish_failing(merge_request: &MergeRequestState, asked: FetchedFacts) -> Next {
-    match merge_request {
-        // Our withdrawal is in progress. A merge that is already running can still succeed.
-        MergeRequestState::Opened { .. } | MergeRequestState::Locked | MergeRequestState::Unreachable => Next::Wait,
-        MergeRequestState::None | MergeRequestState::ClosedByUs | MergeRequestState::BranchDeleted | MergeRequestState::ClosedByPerson => {
-            match asked.on_target {
-                None => Next::AskTarget,
-                Some(OnTarget::Yes) => Next::Succeed,
-                Some(OnTarget::No) => Next::Fail,
-                Some(OnTarget::OtherContent | OnTarget::Unknown) => Next::Wait,
-            }
-        }
-        // It is merged, but Git may not show it for a moment, so the batch is not failed here.
-        MergeRequestState::Merged => match asked.on_target {
-            None => Next::AskTarget,
-            Some(OnTarget::Yes) => Next::Succeed,
-            Some(_) => Next::Wait,
-        },
+/// A failing batch ends only when its merge request is final and Git has been asked. A merge cannot be withdrawn.
+fn finish_failing(batch: &BatchState, merge_request: &MergeRequestState, asked: FetchedFacts) -> Next {
+    // Our withdrawal is in progress. A merge that is already running can still succeed.
+    if matches!(merge_request, MergeRequestState::Opened { .. } | MergeRequestState::Locked | MergeRequestState::Unreachable) {
+        return Next::Wait;
+    }
+    match asked.on_target {
+        None => Next::AskTarget,
+        Some(OnTarget::Yes) => Next::Succeed,
+        Some(OnTarget::OtherContent) => Next::Block { code: MERGED_OTHER_CONTENT },
+        Some(OnTarget::No) if *merge_request != MergeRequestState::Merged => Next::Fail,
+        // Git may not show a merge for a moment. The total limit gives it no time, because that may have passed before the failure.
+        Some(OnTarget::No) if batch.overdue.is_some_and(|limit| limit != Overdue::Total) => Next::Block { code: MERGED_NOT_ON_TARGET },
+        Some(OnTarget::No | OnTarget::Unknown) => Next::Wait,
     }
 }
 
@@ -189,11 +192,7 @@ fn confirm(verdict: Next, asked: FetchedFacts) -> Next {
         None => Next::AskTarget,
         Some(OnTarget::Yes) => Next::Succeed,
         Some(OnTarget::Unknown) => Next::Wait,
-        Some(OnTarget::OtherContent) => match verdict {
-            // The batch is already BLOCKED.
-            Next::AskTarget => Next::Wait,
-            _ => Next::Block { code: MERGED_OTHER_CONTENT },
-        },
+        Some(OnTarget::OtherContent) => Next::Block { code: MERGED_OTHER_CONTENT },
         Some(OnTarget::No) => match verdict {
             Next::AskTarget => Next::Wait,
             other => other,
@@ -218,7 +217,6 @@ fn run(batch: &BatchState, merge_request: &MergeRequestState, asked: FetchedFact
         },
         MergeRequestState::Merged => match (asked.on_target, batch.overdue) {
             (Some(OnTarget::No), Some(_)) => Next::Block { code: MERGED_NOT_ON_TARGET },
-            (Some(OnTarget::OtherContent), _) => Next::Block { code: MERGED_OTHER_CONTENT },
             _ => Next::AskTarget,
         },
         MergeRequestState::ClosedByPerson => Next::BeginFail { cause: FailCause::Rejected, code: "closed_by_person" },

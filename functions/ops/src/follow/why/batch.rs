@@ -142,8 +142,8 @@ fn due(situation: &Situation, time: &str) -> String {
 fn withdrawal(situation: &Situation, merge_request: &str, effect: Option<&PendingEffect>) -> String {
     let Some(PendingEffect { attempts, due_at, .. }) = effect else {
         return "the sweep asks the forge until the answer is final, and then Git: the batch fails, or succeeds if it is on the target \
-                branch. If forge and Git contradict each other permanently, an operator checks the target branch, and then aborts or \
-                requeues the batch with \"confirm_not_merged\": true"
+                branch. If forge and Git contradict each other, the batch is blocked at its time limit. Before that, an operator can \
+                check the target branch, and then abort or requeue the batch with \"confirm_not_merged\": true"
             .to_owned();
     };
     let due = due(situation, due_at);

@@ -71,7 +71,6 @@ fn state_of_batch(facts: &WhyFacts) -> Option<String> {
     let state = match facts.batch_code.as_deref()? {
         "ended" => format!("has ended{cause}"),
         "blocked" => format!("needs an operator{cause}"),
-        "failing" if !facts.cures.is_empty() => "needs an operator: the forge has merged it, so Muster cannot withdraw it".to_owned(),
         "failing" => format!("is being withdrawn{cause}"),
         "merge_request_open" => {
             let step = describe::step(facts.step.as_ref()?, describe::forge(url));

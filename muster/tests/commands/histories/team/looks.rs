@@ -85,7 +85,7 @@ impl Team {
         self.has_active_batch = watched.iter().any(|batch| batch.settled_at.is_none());
         for batch in watched {
             let id = batch.batch_id.clone();
-            if batch.needs_operator() || self.has_merged_while_failing(&batch).await {
+            if batch.needs_operator() {
                 self.end_blocked_batch(&self.read_batch(&id).await).await?;
             } else if self.merges.get(&id).is_some_and(|commit| self.seen.branch.state_of(commit).is_removed) {
                 // A force-push came before its settlement. Muster waits for the commit until a time limit blocks the batch.

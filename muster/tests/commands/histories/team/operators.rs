@@ -190,11 +190,6 @@ impl Team {
         }
     }
 
-    /// Such a batch does not become BLOCKED if its merge has other content, but it needs an operator too.
-    pub(super) async fn has_merged_while_failing(&self, batch: &BatchAnswer) -> bool {
-        batch.is_failing() && self.merges.contains_key(&batch.batch_id) && self.advice(&batch.batch_id, &["accept"]).await.is_some()
-    }
-
     /// `unblock` is no cure here, because the team does not remove the cause.
     pub(super) async fn end_blocked_batch(&mut self, batch: &BatchAnswer) -> Verdict {
         let details = format!("batch {} is BLOCKED: {}", batch.batch_id, batch.cause().unwrap_or_default());

@@ -57,6 +57,21 @@ async fn an_operator_can_requeue_a_batch_whose_merge_is_not_in_git() {
 }
 
 #[tokio::test]
+async fn a_failing_batch_whose_merge_is_not_in_git_is_blocked_after_its_time_limit() {
+    let journey = Journey::new().await;
+    let batch = merged_and_taken_off(&journey).await;
+    journey.world.sql("UPDATE merge_batch SET progress_at = progress_at - INTERVAL 1 DAY", ()).await;
+
+    assert_eq!(journey.settle(batch).await, Progress::Blocked);
+    let why = order(&journey, "why", json!({ "batch_id": batch })).await.to_string();
+    assert!(why.contains("is blocked") && why.contains("merged_not_on_target") && why.contains("--confirm-not-merged"), "{why}");
+
+    assert_eq!(order(&journey, "requeue", confirmed(batch)).await["outcome"], "done");
+    assert_eq!(member_state(&journey).await, "WAITING");
+    journey.world.assert_invariants().await;
+}
+
+#[tokio::test]
 async fn an_operator_can_abort_a_batch_whose_merge_is_not_in_git() {
     let journey = Journey::new().await;
     let batch = merged_and_taken_off(&journey).await;
