@@ -239,45 +239,31 @@
 
 - id: S-block-running
   what: "the batch is RUNNING"
-  statement: block.block_running_unfailing_batch
-  text: " AND status = 1"
-  replacement: ""
+  statement: block.block_running_or_merged_batch
+  text: "status = 1,"
+  replacement: "TRUE,"
   killers: [scenarios::stale_writes::a_command_follows_the_state_machine_or_changes_nothing]
 
 - id: S-block-unfailing
-  what: "a batch that fails is not blocked"
-  statement: block.block_running_unfailing_batch
-  text: " AND fail_code IS NULL"
-  replacement: ""
+  what: "only a merge stops the failure of a batch"
+  statement: block.block_running_or_merged_batch
+  text: "? AND status IN"
+  replacement: "? IS NOT NULL AND status IN"
   killers: [scenarios::stale_writes::a_command_follows_the_state_machine_or_changes_nothing]
 
-- id: S-block-failing-active
+- id: S-block-merged-active
   what: "a merged batch that was failing is still active"
-  statement: block.block_failing_batch
+  statement: block.block_running_or_merged_batch
   text: " AND status IN (1, 4)"
   replacement: ""
   killers: [scenarios::stale_writes::a_command_follows_the_state_machine_or_changes_nothing]
 
-- id: S-block-failing-failing
-  what: "a merged batch that was failing is still failing"
-  statement: block.block_failing_batch
-  text: " AND fail_code IS NOT NULL"
-  replacement: ""
-  equivalent: "the statement is chosen by `fail_code` of the batch's row, which the transaction has locked"
-
-- id: S-block-failing-ends
+- id: S-block-ends-failure
   what: "a blocked batch is no longer failing"
-  statement: block.block_failing_batch
+  statement: block.block_running_or_merged_batch
   text: "fail_code = NULL, fail_cause = NULL, fail_at = NULL, "
   replacement: ""
   killers: [operate::ops::costly::contradicted::a_failing_batch_whose_merge_is_not_in_git_is_blocked_after_its_time_limit]
-
-- id: R-block-failing-merged
-  what: "only a merge stops the failure of a batch"
-  file: shared/src/transactions/settle/block.rs
-  text: "is_after_merge(&self.code)"
-  replacement: "true"
-  killers: [scenarios::stale_writes::a_command_follows_the_state_machine_or_changes_nothing]
 
 - id: S-unblock-blocked
   what: "the batch is BLOCKED"

@@ -20,19 +20,14 @@ pub struct Block {
     pub message: String,
 }
 
-const BLOCK_RUNNING_BATCH: &str = sql!(
-    "/* block.block_running_unfailing_batch */ \
-    UPDATE merge_batch SET status = {BatchStatus::Blocked}, code = ?, message = ?, step = '{BatchStep::Blocked}', \
-        updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
-    WHERE id = ? AND status = {BatchStatus::Running} AND fail_code IS NULL"
-);
-
-const BLOCK_FAILING_BATCH: &str = sql!(
-    "/* block.block_failing_batch */ \
+/// The last parameter says whether the batch was merged.
+const BLOCK_BATCH: &str = sql!(
+    "/* block.block_running_or_merged_batch */ \
     UPDATE merge_batch SET status = {BatchStatus::Blocked}, code = ?, message = ?, step = '{BatchStep::Blocked}', \
         fail_code = NULL, fail_cause = NULL, fail_at = NULL, \
         updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
-    WHERE id = ? AND status IN ({BatchStatus::Running}, {BatchStatus::Blocked}) AND fail_code IS NOT NULL"
+    WHERE id = ? \
+        AND IF(fail_code IS NULL, status = {BatchStatus::Running}, ? AND status IN ({BatchStatus::Running}, {BatchStatus::Blocked}))"
 );
 
 impl Guarded for Block {
@@ -42,8 +37,7 @@ impl Guarded for Block {
 
     async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<SettleOutcome> {
         let Some(row) = lock_gate_of(tx, self.batch).await? else { return refuse(SettleOutcome::UnknownBatch) };
-        let statement = if is_after_merge(&self.code) && row.fail_code.is_some() { BLOCK_FAILING_BATCH } else { BLOCK_RUNNING_BATCH };
-        if tx.write(statement, (&self.code, &self.message, self.batch)).await? == 0 {
+        if tx.write(BLOCK_BATCH, (&self.code, &self.message, self.batch, is_after_merge(&self.code))).await? == 0 {
             return refuse(SettleOutcome::Preempted { status: row.status });
         }
         let batch = row.after_write();
