@@ -1,10 +1,11 @@
 //! A rename in its own commit is a sure move, also if Muster reads it together with an edit.
 
 use local::gitlab::Fault;
+use model::request::Request;
 use pipeline::branch::{follow, follow_all, followed};
 
 use super::doubtful_moves::service;
-use super::moved_files::{STORE, commit, held};
+use super::moved_files::{STORE, build, commit, held};
 use crate::values::recording::*;
 
 const BETWEEN: &str = "access/between.yaml";
@@ -83,8 +84,43 @@ async fn a_hold_follows_two_renames_and_not_the_next_file_at_the_path_in_between
         ("another file passes it", &[second, edit, &[(BETWEEN, Some(&other))], &[(BETWEEN, None), ("access/chat.yaml", Some(&other))]]),
     ];
     for (story, rest) in stories {
-        let journey = held_shop_with(Span::ForcePush, &[&renames, rest].concat()).await;
+        let journey = held_shop_with(Span::MergedBranch, &[&renames, rest].concat()).await;
         assert_eq!(held(&journey).await, format!("default {STORE}"), "{story}");
+    }
+}
+
+#[tokio::test]
+async fn a_hold_leaves_a_path_that_gets_another_service_after_the_rename() {
+    let (old, new, other) = (service("image: fax", "v8"), "tag: v8\nimage: fax\n", service("image: chat", "v1"));
+    let edit: Files<'_> = &[(STORE, Some(new))];
+    let stories: [(&[Files<'_>], &str); 3] = [
+        (&[&[(SHOP, Some(&other)), (STORE, Some(&old))], edit], STORE),
+        (&[&[(SHOP, None), (STORE, Some(&old))], edit, &[(SHOP, Some(&other))]], STORE),
+        // This is a copy, and then an edit.
+        (&[&[(STORE, Some(&old))], edit, &[(SHOP, Some(&other))]], SHOP),
+    ];
+    for (commits, path) in stories {
+        let journey = held_shop_with(Span::MergedBranch, commits).await;
+        assert_eq!(held(&journey).await, format!("default {path}"), "{commits:?}");
+        let free = if path == SHOP { STORE } else { SHOP };
+        landed(&journey, Request { subject: subject("chat"), ..build(2, free) }).await;
+    }
+}
+
+#[tokio::test]
+async fn a_hold_follows_its_file_if_a_force_push_removes_the_rename() {
+    let (old, other) = (service("image: fax", "v8"), service("image: chat", "v1"));
+    let stories: [(Files<'_>, &str); 3] =
+        [(&[], SHOP), (&[(SHOP, None), (BETWEEN, Some(&old))], BETWEEN), (&[(STORE, Some(&other))], SHOP)];
+    for (files, path) in stories {
+        let journey = renamed_and_edited(Span::MergedBranch).await;
+        assert_eq!(held(&journey).await, format!("default {STORE}"));
+
+        git(&journey, "update-ref refs/heads/main main^");
+        if !files.is_empty() {
+            commit(&journey, files).await;
+        }
+        assert_eq!(held(&journey).await, format!("default {path}"), "{files:?}");
     }
 }
 
@@ -109,7 +145,7 @@ async fn a_hold_stays_if_no_single_commit_has_moved_its_file() {
     let (old, other) = (service("image: fax", "v8"), service("image: chat", "v1"));
     let stories: [(&str, &[Files<'_>]); 3] = [
         ("another service has come", &[&[(SHOP, None), (STORE, Some(&other))], &[("notes.txt", Some("New.\n"))]]),
-        ("another service has taken the path, and has moved", &[&[(SHOP, Some(&other))], &[(SHOP, None), (STORE, Some(&other))]]),
+        ("a new file of the path has moved", &[&[(SHOP, None)], &[(SHOP, Some(&other))], &[(SHOP, None), (STORE, Some(&other))]]),
         ("the moved file is deleted", &[&[(SHOP, None), (BETWEEN, Some(&old))], &[(BETWEEN, None)], &[(STORE, Some(&other))]]),
     ];
     for (story, commits) in stories {
@@ -121,7 +157,7 @@ async fn a_hold_stays_if_no_single_commit_has_moved_its_file() {
 async fn the_search_waits_for_the_commits_of_a_file_unless_the_forge_refuses_them_for_good() {
     for (is_for_good, path) in [(false, STORE), (true, SHOP)] {
         let journey = renamed_and_edited(Span::MergedBranch).await;
-        journey.forge.inject(Fault::broken("GET", "shop.yaml&per_page=21").times(1_000));
+        journey.forge.inject(Fault::broken("GET", "shop.yaml&per_page=100").times(1_000));
         follow_all(&journey.relay).await;
         assert_eq!(journey.world.count("file_move").await, 0);
 
