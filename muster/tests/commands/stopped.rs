@@ -7,6 +7,7 @@ use muster_tests::deadline::until;
 use muster_tests::journey::Journey;
 use muster_tests::{begin_fail, fail, grant, revoke, succeed};
 use pipeline::settlement::Progress;
+use shared::transactions::settle::begin_fail::BeginFail;
 use shared::transactions::settle::block::Block;
 
 use crate::running::{Server, muster, run};
@@ -75,6 +76,24 @@ async fn status_and_doctor_show_a_blocked_batch_and_a_failed_revoke() {
 }
 
 #[tokio::test]
+async fn a_batch_whose_merge_has_won_does_not_name_the_reason_of_its_withdrawal() {
+    let journey = Journey::new().await;
+    let ann = journey.world.admitted(grant("ann", "db")).await;
+    let batch = journey.claimed().await;
+    journey.armed(batch).await;
+    until("the merge", async || (journey.forge.merge_requests()[0].state == MrState::Merged).then_some(())).await;
+    let _ = journey.world.run(&BeginFail { message: "aborted by olga".into(), ..begin_fail(batch, FailCause::Rejected) }).await;
+    assert_eq!(journey.settle(batch).await, Progress::Succeeded);
+    let server = Server::start(&journey, &[]).await;
+
+    for command in [["why", &batch.to_string()], ["show", &batch.to_string()], ["show", &ann.to_string()]] {
+        let said = server.run(&command).await.out;
+        assert!(said.contains("SUCCEEDED") || said.contains("MERGED"), "{command:?}: {said}");
+        assert!(!said.contains("aborted"), "{command:?}: {said}");
+    }
+}
+
+#[tokio::test]
 async fn a_merge_with_other_content_blocks_a_batch_that_was_being_withdrawn() {
     let journey = Journey::new().await;
     journey.forge.set_knobs(|knobs| knobs.merged_other_content = 1);
@@ -90,7 +109,8 @@ async fn a_merge_with_other_content_blocks_a_batch_that_was_being_withdrawn() {
     assert!(status.contains(&format!("batch {batch} was merged with different content")), "{status}");
     for command in [&["status"][..], &["show", &ann.to_string()], &["show", &batch.to_string()], &["why", &ann.to_string()]] {
         let said = server.run(command).await.out;
-        assert!(said.contains("operator") && !said.contains("withdrawn") && !said.contains("failing"), "{command:?}: {said}");
+        assert!(said.to_lowercase().contains("blocked") || said.contains("needs an operator"), "{command:?}: {said}");
+        assert!(!said.contains("withdrawn") && !said.contains("failing"), "{command:?}: {said}");
     }
     let why = server.run(&["why", &batch.to_string()]).await.out;
     assert!(why.contains("needs an operator") && why.contains(&format!("muster accept {batch} -m")), "{why}");

@@ -36,9 +36,11 @@ pub struct Missing {
     pub is_accepted: bool,
 }
 
+/// The message of an earlier block or withdrawal goes, because it did not end the batch. MySQL reads the new `code` there.
 const SUCCEED_ACTIVE_BATCH: &str = sql!(
     "/* succeed.succeed_active_batch */ \
     UPDATE merge_batch SET status = {BatchStatus::Succeeded}, merge_sha = ?, code = ?, without_pass = ?, \
+        message = IF(code IS NULL, NULL, message), \
         settled_at = CURRENT_TIMESTAMP(6), settled_by = ?, \
         step = '{BatchStep::Succeeded}', updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
     WHERE id = ? AND status IN ({BatchStatus::Running}, {BatchStatus::Blocked})"
