@@ -1,8 +1,8 @@
 //! Finds the moves that only the single commits inside a comparison show.
 //!
 //! A comparison can span several commits: after a force-push, without a list of commits, or for a merged branch.
-//! A rename and a later edit then look like one change. So Muster follows files back to their *origin*: their path in the
-//! commits that both ends of the comparison contain. Two files with one origin are the same file.
+//! A rename and a later edit then look like one change. So Muster follows files back to their path in the commits
+//! that both ends of the comparison contain.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use model::state::MoveEvidence;
 
 use super::texts::File;
 use super::{COMPARED_TEXTS_MAX, Comparison, Search};
-use crate::forge::{FileDifference, ForgeResult};
+use crate::forge::{Commit, FileDifference, ForgeResult};
 use crate::relay::EffectError;
 
 /// For one comparison, Muster follows so many files of each end, and searches so many commits.
@@ -40,53 +40,69 @@ impl Searched {
         let is_new = self.files.iter().any(|file| file.path == path && file.before.is_none());
         (!is_new).then_some(path)
     }
+
+    fn file_before(&self, path: &str) -> Option<File> {
+        let id = self.files.iter().find(|file| file.path == path)?.before.clone()?;
+        Some((path.to_owned(), id))
+    }
 }
 
 /// By the id of the commit.
 type Commits = BTreeMap<String, Searched>;
 
+/// A file just before its first move, or as it is if it has not moved.
+struct Origin {
+    commit: String,
+    file: File,
+}
+
 impl Search<'_> {
     /// Pairs each added file with the file that had its origin before the comparison.
     pub(super) async fn pair_by_inner_commits(&mut self) -> Result<(), EffectError> {
         let Comparison { before, after, .. } = *self.comparison;
-        let mut added: Vec<String> = self.comparable(&self.left.added).into_iter().map(|(path, _)| path).collect();
+        let mut added = self.comparable(&self.left.added);
         if added.is_empty() {
             return Ok(());
         }
         let mut gone = self.gone_files().await?;
-        if gone.is_empty() || !added.iter().chain(&gone).any(|path| self.is_owned(path)) {
+        if gone.is_empty() || !added.iter().chain(&gone).any(|(path, _)| self.is_owned(path)) {
             return Ok(());
         }
-        added.sort_by_key(|path| !self.is_owned(path));
-        gone.sort_by_key(|path| !self.is_owned(path));
+        added.sort_by_key(|(path, _)| !self.is_owned(path));
+        gone.sort_by_key(|(path, _)| !self.is_owned(path));
 
         let mut commits = Commits::new();
-        let mut new_paths = BTreeMap::new();
-        for to in added.into_iter().take(FILES_MAX) {
+        // By the path of the origin.
+        let mut arrived = BTreeMap::<String, Vec<(String, Origin)>>::new();
+        for file in added.into_iter().take(FILES_MAX) {
             // One commit often adds many files. These need no more calls.
-            let is_new = commits.values().any(|commit| commit.earlier_path(&to).is_none());
-            if !is_new && let Some(origin) = self.origin(&to, after, before, &mut commits).await? {
-                new_paths.insert(origin, to);
+            let is_new = commits.values().any(|commit| commit.earlier_path(&file.0).is_none());
+            if !is_new && let Some(origin) = self.origin(&file, after, before, &mut commits).await? {
+                arrived.entry(origin.file.0.clone()).or_default().push((file.0, origin));
             }
         }
 
-        gone.sort_by_key(|path| !new_paths.contains_key(path));
-        for from in gone.into_iter().take(FILES_MAX) {
-            if new_paths.is_empty() {
+        gone.sort_by_key(|(path, _)| !arrived.contains_key(path));
+        for file in gone.into_iter().take(FILES_MAX) {
+            if arrived.is_empty() {
                 break;
             }
-            let Some(origin) = self.origin(&from, before, after, &mut commits).await? else { continue };
-            let Some(to) = new_paths.remove(&origin) else { continue };
-            self.left.deleted.remove(&from);
-            self.left.added.remove(&to);
-            self.add(Pair { from, to, evidence: MoveEvidence::TwoCommits });
+            let Some(origin) = self.origin(&file, before, after, &mut commits).await? else { continue };
+            let candidates = arrived.remove(&origin.file.0).unwrap_or_default();
+            if let [(to, its_origin)] = &candidates[..]
+                && self.is_same_file(&origin, its_origin).await?
+            {
+                self.left.deleted.remove(&file.0);
+                self.left.added.remove(to);
+                self.add(Pair { from: file.0, to: to.clone(), evidence: MoveEvidence::TwoCommits });
+            }
         }
         Ok(())
     }
 
-    /// The paths of the deleted files without a partner, and the paths that have got another file.
-    async fn gone_files(&mut self) -> ForgeResult<Vec<String>> {
-        let mut gone: Vec<String> = self.comparable(&self.left.deleted).into_iter().map(|(path, _)| path).collect();
+    /// The deleted files without a partner, and the files whose path has got another file.
+    async fn gone_files(&mut self) -> ForgeResult<Vec<File>> {
+        let mut gone = self.comparable(&self.left.deleted);
 
         let is_open = |file: &&FileDifference| self.is_owned(&file.path) && self.rows.iter().all(|row| row.pair.from != file.path);
         let both_ends = |file: &FileDifference| Some(((file.path.clone(), file.before.clone()?), (file.path.clone(), file.after.clone()?)));
@@ -97,24 +113,34 @@ impl Search<'_> {
 
         self.texts.read(self.comparison.before, old.clone()).await?;
         self.texts.read(self.comparison.after, new.clone()).await?;
-        for ((path, old_id), (_, new_id)) in old.into_iter().zip(new) {
-            let outlines = self.texts.outlines.get(&old_id).zip(self.texts.outlines.get(&new_id));
+        for (file, (_, new_id)) in old.into_iter().zip(new) {
+            let outlines = self.texts.outlines.get(&file.1).zip(self.texts.outlines.get(&new_id));
             if outlines.is_some_and(|(old, new)| old.is_other_than(new)) {
-                gone.push(path);
+                gone.push(file);
             }
         }
         Ok(gone)
     }
 
-    /// Follows the file that `head` has at this path back to a commit that `other` contains too. `None`: it is newer, or that is unclear.
-    async fn origin(&self, path: &str, head: &str, other: &str, commits: &mut Commits) -> Result<Option<String>, EffectError> {
-        let (mut path, mut head) = (path.to_owned(), head.to_owned());
-        loop {
-            let common = self.relay.forge.commits_of_file(self.project, other, &path, LISTED_MAX).await?;
-            let listed = self.relay.forge.commits_of_file(self.project, &head, &path, LISTED_MAX).await?;
+    /// Two files can have had one path at different times.
+    async fn is_same_file(&mut self, old: &Origin, new: &Origin) -> ForgeResult<bool> {
+        if old.file == new.file {
+            return Ok(true);
+        }
+        for origin in [old, new] {
+            self.texts.read(&origin.commit, vec![origin.file.clone()]).await?;
+        }
+        let outlines = self.texts.outlines.get(&old.file.1).zip(self.texts.outlines.get(&new.file.1));
+        Ok(outlines.is_some_and(|(old, new)| !old.is_other_than(new)))
+    }
 
-            let mut arrival = None;
-            for commit in listed.iter().take_while(|commit| common.iter().all(|known| known.id != commit.id)) {
+    /// Follows a file of `head` back to a commit that `other` contains too. `None`: the file is newer, or that is unclear.
+    async fn origin(&self, file: &File, head: &str, other: &str, commits: &mut Commits) -> Result<Option<Origin>, EffectError> {
+        let mut origin = Origin { commit: head.to_owned(), file: file.clone() };
+        'paths: loop {
+            let path = origin.file.0.clone();
+            let (own, has_common) = self.own_commits(&path, &origin.commit, other).await?;
+            for commit in own {
                 let parent = match &commit.parents[..] {
                     [] => return Ok(None),
                     [parent] => parent,
@@ -127,19 +153,31 @@ impl Search<'_> {
                     }
                     commits.insert(commit.id.clone(), self.search(parent, &commit.id).await?);
                 }
-                let Some(earlier) = commits[&commit.id].earlier_path(&path) else { return Ok(None) };
+
+                let searched = &commits[&commit.id];
+                let Some(earlier) = searched.earlier_path(&path) else { return Ok(None) };
                 if earlier != path {
-                    arrival = Some((earlier.to_owned(), parent.clone()));
-                    break;
+                    let Some(file) = searched.file_before(earlier) else { return Ok(None) };
+                    origin = Origin { commit: parent.clone(), file };
+                    continue 'paths;
                 }
             }
-
-            match arrival {
-                Some(earlier) => (path, head) = earlier,
-                // Without a common commit, a merge has made the file, or the list is too short.
-                None => return Ok(listed.iter().any(|commit| common.iter().any(|known| known.id == commit.id)).then_some(path)),
-            }
+            // Without a common commit, a merge has made the file, or the list is too short.
+            return Ok(has_common.then_some(origin));
         }
+    }
+
+    /// The commits of a path that only `head` contains, the newest first. Also says whether `other` contains one of its commits.
+    async fn own_commits(&self, path: &str, head: &str, other: &str) -> ForgeResult<(Vec<Commit>, bool)> {
+        let common = self.relay.forge.commits_of_file(self.project, other, path, LISTED_MAX).await?;
+        let is_common = |commit: &Commit| common.iter().any(|known| known.id == commit.id);
+        let mut listed = self.relay.forge.commits_of_file(self.project, head, path, LISTED_MAX).await?;
+
+        // The order is by date, so both kinds alternate after a merge. Behind the last common commit, the other list may have ended.
+        let last_common = listed.iter().rposition(is_common);
+        listed.truncate(last_common.unwrap_or(listed.len()));
+        listed.retain(|commit| !is_common(commit));
+        Ok((listed, last_common.is_some()))
     }
 
     /// The rules are those for a listed commit.

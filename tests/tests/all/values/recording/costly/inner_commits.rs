@@ -125,6 +125,23 @@ async fn a_hold_follows_its_file_if_a_force_push_removes_the_rename() {
 }
 
 #[tokio::test]
+async fn the_hold_of_a_removed_service_does_not_go_to_the_file_that_had_its_path_before() {
+    let journey = shop().await;
+    let old = service("image: fax", "v1");
+    for text in [&old, &service("image: chat", "v1")] {
+        commit(&journey, &[(SHOP, Some(text))]).await;
+        follow_all(&journey.relay).await;
+    }
+    let start = git(&journey, "rev-parse main^");
+    landed(&journey, hold(&[("tag", "v8")])).await;
+    follow_all(&journey.relay).await;
+
+    git(&journey, &format!("update-ref refs/heads/main {start}"));
+    commit(&journey, &[(SHOP, None), (STORE, Some(&old))]).await;
+    assert_eq!(held(&journey).await, format!("default {SHOP}"));
+}
+
+#[tokio::test]
 async fn a_rename_before_the_comparison_moves_no_later_file_of_that_path() {
     let journey = shop().await;
     commit(&journey, &[(SHOP, None), (STORE, Some(&text("v40", "one")))]).await;
