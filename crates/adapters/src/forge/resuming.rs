@@ -73,8 +73,9 @@ impl Resuming {
             return Ok(answer);
         }
         let answer = self.call(call).await?;
-        // A replica that does not have the commit yet can give an empty answer.
-        if !answer.is_empty() {
+        // A replica that does not have the commit yet can give an empty answer. But a path that a commit has never had has no commits,
+        // and the search for moves asks for many such paths.
+        if !answer.is_empty() || key.starts_with(r#"("commits_of_file""#) {
             let bytes = key.len() + format!("{answer:?}").len();
             self.answers.put(key, bytes, Arc::new(answer.clone()));
         }
@@ -110,6 +111,20 @@ mod tests {
 
             assert_eq!(read(first.clone()).await, Ok(first.clone()));
             assert_eq!(read(vec![2]).await, Ok(if is_kept { first } else { vec![2] }));
+        }
+    }
+
+    #[tokio::test]
+    async fn a_path_without_commits_is_not_asked_for_again() {
+        let id = "a".repeat(40);
+        let forge = Resuming::new(Box::new(GitLab::new(ForgeOptions::new("https://git.example.com", "token")).expect("an address")));
+        let refused: ForgeResult<()> = forge.call(Box::pin(async { Err(ForgeError::RateLimited { retry_after_s: 1 }) })).await;
+        assert!(refused.is_err());
+
+        for (method, second) in [("commits_of_file", vec![]), ("commits_between", vec![2])] {
+            let read = async |answer: Vec<u8>| forge.read_commits(&[&id], &(method, &id), Box::pin(async { Ok(answer) })).await;
+            assert_eq!(read(vec![]).await, Ok(vec![]));
+            assert_eq!(read(vec![2]).await, Ok(second), "{method}");
         }
     }
 }
