@@ -146,6 +146,13 @@
   replacement: " AND status = 1"
   killers: [settle::a_blocked_batch_can_succeed_and_can_fail]
 
+- id: S-succeed-message
+  what: "a merged batch loses the reason of its block or its withdrawal"
+  statement: succeed.succeed_active_batch
+  text: "IF(code IS NULL, NULL, message)"
+  replacement: "message"
+  killers: [settle::a_blocked_batch_can_succeed_and_can_fail]
+
 - id: S-succeed-version
   what: "the batch's version is raised"
   statement: succeed.succeed_active_batch

@@ -230,7 +230,9 @@ async fn a_blocked_batch_can_succeed_and_can_fail() {
         let mixed = mixed().await;
         assert_eq!(mixed.world.run(&block(mixed.batch)).await, SettleOutcome::Settled);
         if ends == BatchStatus::Succeeded {
+            assert_eq!(mixed.world.count("merge_batch WHERE message IS NOT NULL").await, 1);
             assert_eq!(mixed.world.run(&succeed(mixed.batch, "settler-2")).await, SettleOutcome::Settled);
+            assert_eq!(mixed.world.count("merge_batch WHERE message IS NOT NULL").await, 0, "the block has not ended the batch");
         } else {
             assert_eq!(mixed.world.run(&begin_fail(mixed.batch, FailCause::Rejected)).await, SettleOutcome::Settled);
             assert_eq!(mixed.batch().await, "4 1 closed_by_person infra_exhausted - - failing 3");

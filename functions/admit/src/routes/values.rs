@@ -17,7 +17,6 @@ use model::decide::values::Kept;
 use model::decide::values::changed::Landed;
 use model::decide::values::order::{Mark, Stage};
 use model::ids::OperationId;
-use model::request::ChangedPlace;
 use shared::StoreError;
 use shared::read::marks;
 use shared::read::values::{self as read, Branches, apply};
@@ -57,7 +56,7 @@ impl Open {
 
     fn shown(&self, sight: &Sight<'_>, branches: &Branches, landed: &Landed) -> PresentValue {
         let is_in_file = |mark: &&Mark| mark.path == landed.path && branches.of(&mark.partition_key) == branches.of(&landed.partition_key);
-        let touches = |mark: &&Mark| mark.each_place().any(|place| place.touches(ChangedPlace(landed.place.as_ref())));
+        let touches = |mark: &&Mark| mark.touches_value(landed);
         let is_newest = |failed: &&Mark| match landed.operation_id {
             Some(_) => failed.batch_id > Some(landed.batch_id),
             None => landed.is_first_value() || failed.created_at > landed.merged_at,

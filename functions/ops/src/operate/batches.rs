@@ -85,7 +85,7 @@ pub async fn end(relay: &Relay, mut fields: Fields, ending: Ending, stop_at: Ins
     })
 }
 
-/// A merged merge request cannot be withdrawn, so its batch would fail for ever.
+/// A merged merge request cannot be withdrawn, so its batch would only be BLOCKED again.
 async fn refusal_as_merged(relay: &Relay, id: BatchId) -> Result<Option<String>, StoreError> {
     let Some(batch) = batch::find(&relay.store, id).await? else { return Ok(None) };
     if batch.status != BatchStatus::Blocked || !batch.code.as_deref().is_some_and(is_after_merge) {

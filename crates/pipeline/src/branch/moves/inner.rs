@@ -114,8 +114,7 @@ impl Search<'_> {
         self.texts.read(self.comparison.before, old.clone()).await?;
         self.texts.read(self.comparison.after, new.clone()).await?;
         for (file, (_, new_id)) in old.into_iter().zip(new) {
-            let outlines = self.texts.outlines.get(&file.1).zip(self.texts.outlines.get(&new_id));
-            if outlines.is_some_and(|(old, new)| old.is_other_than(new)) {
+            if self.texts.are_other_files(&file.1, &new_id) == Some(true) {
                 gone.push(file);
             }
         }
@@ -130,8 +129,7 @@ impl Search<'_> {
         for origin in [old, new] {
             self.texts.read(&origin.commit, vec![origin.file.clone()]).await?;
         }
-        let outlines = self.texts.outlines.get(&old.file.1).zip(self.texts.outlines.get(&new.file.1));
-        Ok(outlines.is_some_and(|(old, new)| !old.is_other_than(new)))
+        Ok(self.texts.are_other_files(&old.file.1, &new.file.1) == Some(false))
     }
 
     /// Follows a file of `head` back to a commit that `other` contains too. `None`: the file is newer, or that is unclear.

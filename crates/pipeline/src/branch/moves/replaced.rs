@@ -88,8 +88,7 @@ impl Search<'_> {
             if [&old_id, &new_id].into_iter().any(|id| self.persons(id).len() == 1) {
                 continue;
             }
-            let outlines = self.texts.outlines.get(&old_id).zip(self.texts.outlines.get(&new_id));
-            if outlines.is_some_and(|(old, new)| old.is_other_than(new)) {
+            if self.texts.are_other_files(&old_id, &new_id) == Some(true) {
                 replaced.deleted.insert(path.clone(), old_id);
                 replaced.added.insert(path, new_id);
             }

@@ -64,8 +64,7 @@ impl Search<'_> {
     }
 
     fn is_other_file(&self, file: &Edited, added_path: &str) -> bool {
-        let outlines = &self.texts.outlines;
-        outlines.get(&file.old_id).zip(outlines.get(&self.added[added_path])).is_some_and(|(old, new)| old.is_other_than(new))
+        self.texts.are_other_files(&file.old_id, &self.added[added_path]) == Some(true)
     }
 
     /// It does not if the file was only edited beside the held keys.

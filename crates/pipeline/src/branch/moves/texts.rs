@@ -49,6 +49,11 @@ impl<'t> Texts<'t> {
         .await
     }
 
+    /// Whether two contents that were read are those of different files. `None`: one of them is no text.
+    pub fn are_other_files(&self, old_id: &str, new_id: &str) -> Option<bool> {
+        Some(self.outlines.get(old_id)?.is_other_than(self.outlines.get(new_id)?))
+    }
+
     /// These moves have kept the content, which `commit` has at the new paths. Returns those that only this content speaks for,
     /// if it has no entry and no version.
     pub async fn unproven<'m>(&self, commit: &str, moves: &'m mut [NewMove]) -> ForgeResult<Vec<&'m mut NewMove>> {

@@ -57,6 +57,11 @@ async fn held_shop_with(span: Span, commits: &[Files<'_>]) -> Journey {
     journey
 }
 
+/// A read that has failed would also leave the hold.
+async fn assert_hold_stays(journey: &Journey, story: &str) {
+    assert_eq!((held(journey).await, journey.world.count("unread_work").await), (format!("default {SHOP}"), 0), "{story}");
+}
+
 async fn renamed_and_edited(span: Span) -> Journey {
     let (old, new) = (service("image: fax", "v8"), service("image: telefax", "v8"));
     held_shop_with(span, &[&[(SHOP, None), (STORE, Some(&old))], &[(STORE, Some(&new))]]).await
@@ -125,7 +130,7 @@ async fn a_hold_follows_its_file_if_a_force_push_removes_the_rename() {
 }
 
 #[tokio::test]
-async fn the_hold_of_a_removed_service_does_not_go_to_the_file_that_had_its_path_before() {
+async fn a_hold_does_not_go_to_the_file_that_had_its_path_before() {
     let journey = shop().await;
     let old = service("image: fax", "v1");
     for text in [&old, &service("image: chat", "v1")] {
@@ -138,7 +143,7 @@ async fn the_hold_of_a_removed_service_does_not_go_to_the_file_that_had_its_path
 
     git(&journey, &format!("update-ref refs/heads/main {start}"));
     commit(&journey, &[(SHOP, None), (STORE, Some(&old))]).await;
-    assert_eq!(held(&journey).await, format!("default {SHOP}"));
+    assert_hold_stays(&journey, "").await;
 }
 
 #[tokio::test]
@@ -154,7 +159,7 @@ async fn a_rename_before_the_comparison_moves_no_later_file_of_that_path() {
     landed(&journey, hold(&[("tag", "v8")])).await;
 
     git(&journey, &format!("update-ref refs/heads/main {renamed}"));
-    assert_eq!(held(&journey).await, format!("default {SHOP}"));
+    assert_hold_stays(&journey, "").await;
 }
 
 #[tokio::test]
@@ -166,12 +171,12 @@ async fn a_hold_stays_if_no_single_commit_has_moved_its_file() {
         ("the moved file is deleted", &[&[(SHOP, None), (BETWEEN, Some(&old))], &[(BETWEEN, None)], &[(STORE, Some(&other))]]),
     ];
     for (story, commits) in stories {
-        assert_eq!(held(&held_shop_with(Span::ForcePush, commits).await).await, format!("default {SHOP}"), "{story}");
+        assert_hold_stays(&held_shop_with(Span::ForcePush, commits).await, story).await;
     }
 }
 
 #[tokio::test]
-async fn the_search_waits_for_the_commits_of_a_file_unless_the_forge_refuses_them_for_good() {
+async fn the_search_waits_for_commits_unless_the_forge_refuses_them_for_good() {
     for (is_for_good, path) in [(false, STORE), (true, SHOP)] {
         let journey = renamed_and_edited(Span::MergedBranch).await;
         journey.forge.inject(Fault::broken("GET", "shop.yaml&per_page=100").times(1_000));
@@ -186,6 +191,40 @@ async fn the_search_waits_for_the_commits_of_a_file_unless_the_forge_refuses_the
         let project = followed(&journey.relay.store).await.expect("the branch").remove(0);
         follow(&journey.relay, &project).await.expect("a read");
 
+        assert_eq!((held(&journey).await, journey.world.count("unread_work").await), (format!("default {path}"), 0));
+    }
+}
+
+#[tokio::test]
+async fn a_hold_stays_if_two_branches_have_moved_its_file_to_two_paths() {
+    let old = service("image: fax", "v8");
+    let journey = held_shop_with(Span::ForcePush, &[]).await;
+    let start = git(&journey, "rev-parse main");
+    let mut tips = Vec::new();
+    let (first, second) = (service("image: telefax", "v8"), service("image: copier", "v8"));
+    for (path, text) in [(STORE, &first), (BETWEEN, &second)] {
+        git(&journey, &format!("update-ref refs/heads/main {start}"));
+        commit(&journey, &[(SHOP, None), (path, Some(&old))]).await;
+        commit(&journey, &[(path, Some(text))]).await;
+        tips.push(git(&journey, "rev-parse main"));
+    }
+
+    commit(&journey, &[(STORE, Some(&first))]).await;
+    let merge = git(&journey, &format!("commit-tree main^{{tree}} -p {} -p {} -m Merge", tips[0], tips[1]));
+    git(&journey, &format!("update-ref refs/heads/main {merge}"));
+    assert_hold_stays(&journey, "").await;
+}
+
+#[tokio::test]
+async fn the_search_goes_back_thirty_commits() {
+    let old = service("image: fax", "v8");
+    for (edits, path) in [(29, STORE), (30, SHOP)] {
+        let texts: Vec<String> = (0..edits).map(|number| service(&format!("image: telefax-{number}"), "v8")).collect();
+        let edited: Vec<_> = texts.iter().map(|text| [(STORE, Some(text.as_str()))]).collect();
+        let rename = [(SHOP, None), (STORE, Some(old.as_str()))];
+        let commits: Vec<Files<'_>> = [&rename[..]].into_iter().chain(edited.iter().map(|files| &files[..])).collect();
+
+        let journey = held_shop_with(Span::MergedBranch, &commits).await;
         assert_eq!((held(&journey).await, journey.world.count("unread_work").await), (format!("default {path}"), 0));
     }
 }
