@@ -4,6 +4,7 @@ mod batches;
 mod line;
 mod moved;
 mod stored;
+mod unread;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,6 +17,7 @@ use serde_json::{Value, json};
 use shared::StoreError;
 use shared::read::marks::OwnCommits;
 use shared::read::moves::FileMove;
+use shared::read::sweep::unread::Work;
 use shared::read::values::current;
 use shared::store::Store;
 
@@ -61,6 +63,8 @@ pub struct History<'h> {
     pub noted_at: BTreeMap<String, Moment>,
     /// The former heads that only the commits of Muster have followed.
     before_own_commits: BTreeSet<String>,
+    /// What the reader of the branch has not done yet, the oldest first.
+    unread: Vec<Work>,
     /// The commits that follow those in `starts`.
     commits: BTreeMap<String, Commit>,
     starts: BTreeSet<String>,
@@ -107,6 +111,7 @@ impl<'h> History<'h> {
             merged,
             noted_at: BTreeMap::new(),
             before_own_commits: BTreeSet::new(),
+            unread: Vec::new(),
             commits: BTreeMap::new(),
             starts: BTreeSet::new(),
             contents: Contents::new(&*relay.forge, project),
@@ -232,15 +237,12 @@ impl<'h> History<'h> {
             Some(line.into_iter().map(str::to_owned).collect())
         });
         let Some(line) = line.clone() else {
-            // After a rebase, old commits look like new ones. So only the two ends count.
+            // After a rebase, old commits look like new ones. So only the heads that Muster has seen count.
             self.find_in_removed(since, path).await?;
-            if !self.has_changed(since, path, change).await? {
-                return Ok(None);
+            if self.has_changed(since, path, change).await? && !self.is_changed_by_batches(since, path, change).await? {
+                return self.changer_between(since, self.head, path, change).await;
             }
-            if self.is_changed_by_batches(since, path, change).await? {
-                return Ok(None);
-            }
-            return self.changer_between(since, self.head, path, change).await;
+            return Ok(self.has_unread_change(since, path, change).await?.then_some(Changer::Unknown));
         };
         let mut newer = 0;
         for older in line::compared(&line, &self.ours, &self.known) {

@@ -237,7 +237,17 @@ impl Command {
                 let keys = vec![ChangedKey { earlier: earlier.clone(), old_sha: None, old: Kept::Unknown, new: Kept::Unknown }];
                 let commits = vec![FileCommit { path: "a.yaml".into(), sha: "d".repeat(40), author: None, after: batch, keys }];
                 let read_rows = [earlier].into();
-                spawned(store, RecordCommits { project: "acme/access".into(), branch: "main".into(), read_head: None, read_rows, commits })
+                spawned(
+                    store,
+                    RecordCommits {
+                        project: "acme/access".into(),
+                        branch: "main".into(),
+                        read_head: None,
+                        read_rows,
+                        commits,
+                        seen_at: None,
+                    },
+                )
             }
             Self::RecordFound => {
                 let place = serde_json::from_str(r#"{"at": ["tag"], "unset": true}"#).expect("a place");

@@ -26,6 +26,9 @@ impl Reader<'_> {
         let partitions = partitions_of(&self.relay.store, self.project).await?;
 
         Box::pin(self.try_awaited_files(part, &at_head)).await?;
+        if !moved.is_complete {
+            Box::pin(values::former_heads::record(self.relay, self.project, &head, &partitions, part)).await?;
+        }
         Box::pin(values::record(self.relay, &moved, self.read_at, &partitions, &compared, &files)).await?;
         Box::pin(accesses::record(self.relay, &moved, &partitions, &files)).await
     }

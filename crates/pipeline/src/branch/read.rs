@@ -16,7 +16,7 @@ use shared::transactions::sweep::note_branch::BranchNote;
 use super::left::Found;
 use super::notes::Evidence;
 use super::stored::{note, position};
-use super::{Moved, lost_batches, own, rewrites, values};
+use super::{Moved, late_merges, lost_batches, own, rewrites, values};
 use crate::forge::{Commit, ForgeError, ForgeResult, LISTED_COMMITS_MAX, ProjectRef};
 use crate::relay::{EffectError, Relay};
 
@@ -152,6 +152,7 @@ impl<'r> Reading<'r> {
         let unlisted_since = if self.omitted.is_empty() { None } else { Some(position.read_at) };
         Evidence { moved: &moved, recent: &self.recent, answered_at, unlisted_since }.note(relay, &self.unnoted).await?;
         let has_lost = lost_batches::pause_for(relay, &moved).await?;
+        Box::pin(late_merges::correct(relay, &moved)).await?;
         let has_searched = self.search_lost_merges(&moved).await?;
         if !self.omitted.is_empty() {
             tell_of_skipped(&relay.store, project, from, head, &self.omitted.join("; ")).await?;

@@ -25,7 +25,7 @@ use crate::settlement::carried;
 /// Code of a batch that was claimed before the pause.
 pub(super) const LOST_MERGES: &str = "lost_merges";
 /// Merges of one partition that a read looks for.
-const MERGES_MAX: usize = 1_000;
+pub(super) const MERGES_MAX: usize = 1_000;
 /// A rebase can give new ids to all merges. The contents of this many are compared; for older ones the trailer is enough.
 const COMPARED_MAX: usize = 20;
 

@@ -3,6 +3,7 @@
 pub mod earlier;
 mod file;
 pub mod first;
+pub(super) mod former_heads;
 pub mod image_names;
 pub(super) mod layout;
 mod overrides;
@@ -24,6 +25,7 @@ use shared::store::Store;
 use shared::transactions::values::record_commits::{FileCommit, RecordCommits, RecordCommitsOutcome};
 
 use self::file::KnownFile;
+use self::former_heads::FormerHead;
 use super::line::Line;
 use super::{ChangedFile, Moved, own, partitions_of};
 use crate::forge::{ForgeError, ForgeResult, ProjectRef};
@@ -112,13 +114,15 @@ impl Stored {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Pass {
+enum Pass<'p> {
     /// As `Commits`, at a path that the file has left.
     CommitsBeforeMove,
     /// Goes through the commits since the position, if all are known.
     Commits,
     /// Corrects what still differs from the head. The listed commits only tell the author.
     Head,
+    /// As `Head`, at a commit that was the head. It leaves out the keys that have a later row.
+    FormerHead(FormerHead<'p>),
 }
 
 /// Records one part of the files. It reads each text once.
@@ -142,10 +146,11 @@ impl<'r> Recorder<'r> {
         Ok(Self { relay, moved, read_head, begun_at, merged, contents, has_position_moved: false })
     }
 
-    async fn record(&mut self, pass: Pass, partition: &Partition, paths: &BTreeSet<&str>) -> Result<(), EffectError> {
+    async fn record(&mut self, pass: Pass<'_>, partition: &Partition, paths: &BTreeSet<&str>) -> Result<(), EffectError> {
         let Self { relay, moved, .. } = *self;
         let paths: BTreeSet<&str> = paths.iter().copied().filter(|path| is_allowed(path, &partition.settings.allowed_prefixes)).collect();
-        if paths.is_empty() || pass != Pass::Head && !moved.is_complete {
+        let needs_list = matches!(pass, Pass::Commits | Pass::CommitsBeforeMove);
+        if paths.is_empty() || needs_list && !moved.is_complete {
             return Ok(());
         }
         let places = partition.settings.places();
@@ -159,23 +164,26 @@ impl<'r> Recorder<'r> {
                         || key.merged_at <= self.begun_at
                         || key.merge_sha.as_ref().is_some_and(|id| moved.contains(id))
                 });
+            } else if let Pass::FormerHead(head) = pass {
+                present.retain(|key| head.follows(key));
             }
             let known: BTreeSet<&str> = present.iter().map(|key| key.path.as_str()).collect();
             let mut files: BTreeMap<&str, KnownFile<'_>> =
                 known.iter().map(|path| (*path, KnownFile::new(path, &places, &present, &rows, &partition.settings.secrets))).collect();
-            let commits =
-                if pass == Pass::Head { self.compare(&line, &mut files).await? } else { self.follow(pass, &line, &mut files).await? };
+            let commits = if needs_list { self.follow(pass, &line, &mut files).await? } else { self.compare(&line, &mut files).await? };
             if commits.is_empty() {
                 return Ok(());
             }
-            let may_be_outrun = pass == Pass::Head || files.values().any(|file| file.may_be_outrun);
+            let may_be_outrun = !needs_list || files.values().any(|file| file.may_be_outrun);
             if may_be_outrun && relay.forge.target_head(moved.project).await? != self.read_head {
                 break;
             }
             let project = moved.project.path.clone();
             let branch = moved.project.target_branch.clone();
             let read_head = Some(self.read_head.to_owned());
-            match relay.store.run(&RecordCommits { project, branch, read_head, read_rows, commits }).await? {
+            // A change that was admitted after a former head must not take its value for a later one.
+            let seen_at = matches!(pass, Pass::FormerHead(_)).then_some(self.begun_at);
+            match relay.store.run(&RecordCommits { project, branch, read_head, read_rows, commits, seen_at }).await? {
                 RecordCommitsOutcome::Recorded => return Ok(()),
                 RecordCommitsOutcome::PositionMoved => {
                     self.has_position_moved = true;
@@ -189,7 +197,7 @@ impl<'r> Recorder<'r> {
 
     async fn follow(
         &mut self,
-        pass: Pass,
+        pass: Pass<'_>,
         line: &Line<'_>,
         files: &mut BTreeMap<&str, KnownFile<'_>>,
     ) -> Result<Vec<FileCommit>, EffectError> {

@@ -13,8 +13,8 @@ const BATCHES_MAX: usize = 50;
 
 #[derive(Clone)]
 pub(super) struct MergedBatch {
-    start: String,
-    head: String,
+    pub start: String,
+    pub head: String,
     merge: String,
     token: String,
     ended_at: Option<Moment>,
@@ -65,14 +65,18 @@ impl History<'_> {
         Ok(has_same_start && self.replaced(&batch.head, path, change).await? == self.replaced(commit, path, change).await?)
     }
 
+    /// The batches that may have merged after a noted head, the newest first.
+    pub(super) fn batches_after(&self, since: &str) -> Vec<MergedBatch> {
+        let Some(&noted_at) = self.noted_at.get(since) else { return Vec::new() };
+        let later = self.merged.values().filter(|batch| batch.ended_at.is_none_or(|ended| ended >= noted_at));
+        later.rev().take(BATCHES_MAX).cloned().collect()
+    }
+
     async fn undo_batches(&mut self, since: &str, path: &str, change: &Change) -> ForgeResult<bool> {
         let first = self.replaced(since, path, change).await?;
         let mut values = self.replaced(self.head, path, change).await?;
 
-        let Some(&noted_at) = self.noted_at.get(since) else { return Ok(false) };
-        let later = self.merged.values().filter(|batch| batch.ended_at.is_none_or(|ended| ended >= noted_at));
-        let newest_first: Vec<MergedBatch> = later.rev().take(BATCHES_MAX).cloned().collect();
-        for MergedBatch { start, head, .. } in newest_first {
+        for MergedBatch { start, head, .. } in self.batches_after(since) {
             self.find_in_removed(&start, path).await?;
             self.find_in_removed(&head, path).await?;
             let before = self.replaced(&start, path, change).await?;

@@ -129,6 +129,7 @@ impl Relay {
         }
         history.read_recorded().await?;
         history.read_stored_commits(noted).await?;
+        history.read_unread_work(noted).await?;
         history.follow_returned_files().await?;
         Ok(history)
     }

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 
 use model::decide::values::Kept;
 use model::ids::BatchId;
+use model::moment::Moment;
 use serde_json::{Value, json};
 
 use crate::packet::CHUNK;
@@ -24,6 +25,8 @@ pub struct RecordCommits {
     pub read_rows: BTreeSet<RowId>,
     /// For each file, the oldest first.
     pub commits: Vec<FileCommit>,
+    /// When Muster saw them on the branch. `None`: now.
+    pub seen_at: Option<Moment>,
 }
 
 /// What one commit has done to one file.
@@ -66,7 +69,8 @@ const INSERT_VALUES: &str = sql!(
     INSERT INTO value_change (batch_id, operation_id, number, path, partition_key, target_key, key_name, place, left_on, old_value, new_value, \
         is_hold, old_sha, commit_sha, author, seen_at) \
     SELECT ?, ?, listed.number, earlier.path, earlier.partition_key, earlier.target_key, earlier.key_name, earlier.place, earlier.left_on, \
-        NULLIF(listed.old_value, 'null'), NULLIF(listed.new_value, 'null'), 0, NULLIF(listed.old_sha, ''), ?, LEFT(?, 200), CURRENT_TIMESTAMP(6) \
+        NULLIF(listed.old_value, 'null'), NULLIF(listed.new_value, 'null'), 0, NULLIF(listed.old_sha, ''), ?, LEFT(?, 200), \
+        COALESCE(CAST(? AS DATETIME(6)), CURRENT_TIMESTAMP(6)) \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (number INT UNSIGNED PATH '$.number', batch_id BIGINT UNSIGNED PATH '$.batch', \
         operation_id {UUID} PATH '$.id', earlier_number INT UNSIGNED PATH '$.earlier_number', old_sha {KEY} PATH '$.old_sha', \
         old_value TEXT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.old', \
@@ -96,7 +100,7 @@ impl Guarded for RecordCommits {
             for chunk in rows.chunks(CHUNK) {
                 // All branches share the counter of the batch 0.
                 if let Inserted::Duplicate(_) =
-                    tx.insert_new(INSERT_VALUES, (*after, &entry, sha, author, json!(chunk).to_string())).await?
+                    tx.insert_new(INSERT_VALUES, (*after, &entry, sha, author, self.seen_at, json!(chunk).to_string())).await?
                 {
                     return rerun(RecordCommitsOutcome::Preempted);
                 }

@@ -2,6 +2,8 @@
 
 mod costly {
     mod calls;
+    mod former_heads;
+    mod late_merges;
     mod notes;
     mod rewrites;
 }

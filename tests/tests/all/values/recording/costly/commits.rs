@@ -142,6 +142,7 @@ async fn a_slower_reader_records_nothing() {
     ] {
         let key = ChangedKey { earlier: rows[0].id(), old_sha: None, old: Kept::Value(json!("v41")), new: Kept::Value(json!(sha)) };
         let transaction = RecordCommits {
+            seen_at: None,
             project: "acme/access".into(),
             branch: "main".into(),
             read_head: Some(read_head.into()),

@@ -1,0 +1,68 @@
+//! The reader finds a FAILED batch on the target branch, also if the forge calls its merge request closed.
+
+use std::time::Duration;
+
+use local::gitlab::{Fault, PipelinePlan};
+use model::ids::OperationId;
+use muster_tests::journey::Journey;
+use pipeline::settlement::Progress;
+
+use crate::sweep::branches::{follow, git};
+use crate::values::costly::incidents::{assert_ends, by_hand, sent, shop, text};
+use crate::values::job;
+
+/// Returns the request, and the head of its batch.
+async fn rejected_build(journey: &Journey) -> (OperationId, String) {
+    journey.forge.set_pipeline(PipelinePlan::Hang);
+    let build = sent(journey, job(41, &[("tag", "v41")])).await;
+    let batch = journey.claimed().await;
+    journey.forge.close_as(1, "dave").await.expect("closed");
+    journey.settle_until(batch, Progress::Failed).await;
+    assert_eq!(journey.status_of(&build).await, "REJECTED");
+    (build, journey.world.scalar("SELECT head_sha FROM merge_batch", ()).await)
+}
+
+fn merge_in_git(journey: &Journey, head: &str) {
+    let merge = git(journey, &["commit-tree", &format!("{head}^{{tree}}"), "-p", "main", "-p", head, "-m", "Merge"]);
+    git(journey, &["update-ref", "refs/heads/main", merge.trim()]);
+}
+
+#[tokio::test]
+async fn the_next_read_finds_the_merge_of_a_closed_merge_request() {
+    let journey = shop().await;
+    let (build, head) = rejected_build(&journey).await;
+    merge_in_git(&journey, &head);
+
+    follow(&journey).await;
+    assert_eq!(journey.status_of(&build).await, "MERGED");
+    assert_eq!(journey.world.count("value_change WHERE new_value LIKE '%v41%' AND commit_sha IS NOT NULL").await, 0, "no commit by hand");
+    journey.forge.set_pipeline(PipelinePlan::pass(Duration::ZERO));
+    assert_ends(&journey, &sent(&journey, job(42, &[("tag", "v42")])).await, "MERGED").await;
+    journey.world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn a_person_who_sets_the_same_value_does_not_merge_a_failed_batch() {
+    let journey = shop().await;
+    let (build, _) = rejected_build(&journey).await;
+    by_hand(&journey, "main", &text("v41", "one")).await;
+
+    follow(&journey).await;
+    assert_eq!(journey.status_of(&build).await, "REJECTED");
+}
+
+#[tokio::test]
+async fn a_merge_request_that_cannot_be_read_does_not_stop_the_reader() {
+    let journey = shop().await;
+    let (build, head) = rejected_build(&journey).await;
+    merge_in_git(&journey, &head);
+    journey.forge.inject(Fault::broken("GET", "/merge_requests/1").times(1_000));
+
+    assert_eq!(follow(&journey).await, git(&journey, &["rev-parse", "main"]).trim());
+    assert_eq!(journey.status_of(&build).await, "REJECTED");
+
+    journey.forge.clear_faults();
+    journey.world.age_seconds(400).await;
+    journey.sweep().await;
+    assert_eq!(journey.status_of(&build).await, "MERGED");
+}
