@@ -99,6 +99,7 @@ async fn holds_numbers_and_history_go_to_another_partition_and_back() {
 async fn a_failed_hold_follows_its_file_and_is_not_tried_at_the_old_path() {
     let journey = named_shop().await;
     landed(&journey, job(41, &[("tag", "v41")])).await;
+    journey.forge.set_pipeline(local::gitlab::PipelinePlan::Hang);
     let operation = sent(&journey, hold(&[("tag", "v40")])).await;
     end_by(&journey.world, journey.claimed().await, model::state::FailCause::Content).await;
 
