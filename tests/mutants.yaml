@@ -4914,7 +4914,7 @@
 
 - id: R-late-squash-named
   what: "the last look at a failed batch uses the commit that its merge request names"
-  file: crates/pipeline/src/relay/branch.rs
+  file: crates/pipeline/src/branch/late_merges.rs
   text: "facts.as_ref()"
   replacement: "facts.as_ref().filter(|_| false)"
   killers: [gitlab::squashing::a_persons_squash_of_a_failed_batch_is_recorded_without_a_webhook]

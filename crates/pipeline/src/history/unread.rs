@@ -40,7 +40,9 @@ impl History<'_> {
         let may_change_file = |work: &&Work| work.files.is_none() || work.paths().any(|named| named == path);
 
         let rows = self.unread.iter().rev().filter(is_later).filter(may_change_file);
-        let mut heads: Vec<String> = rows.map(|work| work.after_sha.clone()).filter(|head| head != self.head).collect();
+        // The history can have the value of the earlier head, but not yet its end.
+        let both_ends = rows.flat_map(|work| [&work.after_sha, &work.since_sha]);
+        let mut heads: Vec<String> = both_ends.filter(|head| *head != self.head && *head != since).cloned().collect();
         heads.dedup();
         heads.truncate(HEADS_MAX);
         heads
@@ -51,6 +53,11 @@ impl History<'_> {
         let values = self.values(head, path, change).await?;
         // A syntax error and its repair change no value. Nor does a move away and back.
         if values.is_none() || values == self.values(since, path, change).await? || self.is_away(head, self.head, path).await? {
+            return Ok(false);
+        }
+
+        // The reader can be ahead, and have the merge of this change.
+        if self.replaced(head, path, change).await?.is_none() {
             return Ok(false);
         }
 

@@ -8,7 +8,7 @@ use pipeline::branch;
 use crate::places::push;
 use crate::sweep::branches::{break_list, follow, git, main_branch, pass_pipeline};
 use crate::values::costly::incidents::{assert_ends, by_hand, sent, shop, text};
-use crate::values::job;
+use crate::values::{SHOP, job};
 
 /// Why no list of commits leads through the former head.
 #[derive(Debug, Clone, Copy)]
@@ -163,7 +163,7 @@ async fn a_commit_before_a_batch_of_the_same_read_does_not_undo_that_batch() {
     // The reader gets the commit and the merge at once.
     let pipeline = journey.forge.merge_requests().pop().and_then(|open| open.pipeline).expect("a pipeline");
     journey.forge.end_pipeline(pipeline.id, local::gitlab::PipelineStatus::Success);
-    deadline::until("the merge", async || journey.file_on_main(crate::values::SHOP).filter(|text| text.contains("v41"))).await;
+    deadline::until("the merge", async || journey.file_on_main(SHOP).filter(|text| text.contains("v41"))).await;
     journey.settle_until(batch, pipeline::settlement::Progress::Succeeded).await;
     see_head(&journey).await;
 
@@ -198,4 +198,54 @@ async fn a_value_that_is_read_together_with_a_merge_stops_the_next_build() {
         }
         assert_ends(&journey, &second, "REJECTED changed_by_others").await;
     }
+}
+
+/// How far the reader gets after a push.
+#[derive(Debug, Clone, Copy)]
+enum Read {
+    Nothing,
+    Head,
+    Files,
+}
+
+/// The pushes are the text `away`, its revert, and a commit to another file.
+async fn assert_end_after_each_read(away: &str, first: Read, end: &str) {
+    for second in [Read::Nothing, Read::Head, Read::Files] {
+        for third in [Read::Nothing, Read::Head, Read::Files] {
+            println!("{first:?}, {second:?}, {third:?}");
+            let journey = shop_at_v39().await;
+            let build = sent(&journey, job(41, &[("tag", "v41")])).await;
+            break_list(&journey, &follow(&journey).await);
+
+            let back = text("v39", "one");
+            for (file, read) in [((SHOP, away), first), ((SHOP, &back), second), (("access/notes.txt", "Later.\n"), third)] {
+                push(&journey, &[file]).await;
+                break_list(&journey, git(&journey, &["rev-parse", "main"]).trim());
+                match read {
+                    Read::Nothing => {}
+                    Read::Head => see_head(&journey).await,
+                    Read::Files => {
+                        see_head(&journey).await;
+                        read_files(&journey).await;
+                    }
+                }
+            }
+            assert_ends(&journey, &build, end).await;
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_seen_value_stops_a_build_after_any_later_reads() {
+    assert_end_after_each_read(&text("hotfix", "one"), Read::Head, "REJECTED changed_by_others").await;
+}
+
+#[tokio::test]
+async fn a_recorded_value_stops_a_build_after_any_later_reads() {
+    assert_end_after_each_read(&text("hotfix", "one"), Read::Files, "REJECTED changed_by_others").await;
+}
+
+#[tokio::test]
+async fn the_value_of_another_key_stops_no_build_after_any_later_reads() {
+    assert_end_after_each_read(&text("v39", "two"), Read::Files, "MERGED").await;
 }
