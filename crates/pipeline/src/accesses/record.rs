@@ -116,8 +116,9 @@ impl Recorder<'_> {
 
 fn ending(finding: &Finding) -> Option<Absent> {
     let (subject, target) = finding.key.clone();
-    let granted_by = finding.recorded.as_ref()?.row.granted_by.clone()?;
+    let row = &finding.recorded.as_ref()?.row;
+    let granted_by = row.granted_by.clone()?;
     let kind = if finding.lacks_list { HandChange::ListRemoved } else { HandChange::Removed };
-    let by_hand = Some(HandEdit { kind, by: finding.by.clone(), carried_from: None, unreviewed_since: None });
+    let by_hand = (!row.is_implied).then(|| HandEdit { kind, by: finding.by.clone(), carried_from: None, unreviewed_since: None });
     Some(Absent { subject, target, granted_by, operation: OperationId::new(), by_hand })
 }

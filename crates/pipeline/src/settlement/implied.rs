@@ -2,7 +2,7 @@
 //!
 //! It runs before the transaction that records the merge, and each step is idempotent. So the next settlement finishes it after a crash.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::decide::claim::render::{Expelled, Members};
 use model::ids::{OperationId, Principal, RequestKey, SubjectId, TargetKey};
@@ -10,11 +10,15 @@ use model::request::{Change, GrantChange, Request, RevokeChange, undo};
 use model::state::AccessStatus;
 use shared::StoreError;
 use shared::read::access::accesses;
+use shared::read::access::comparisons::Comparison;
 use shared::read::settle::batch::{self, Batch};
 use shared::read::spellings;
 use shared::store::Store;
 use shared::transactions::access::adopt::{ACCESSES_MAX, Adopt, AdoptOutcome, Present};
+use shared::transactions::access::note_comparison::NoteComparison;
 use shared::transactions::admit::{AdmitOutcome, Member, Terms, admit_all};
+
+use crate::accesses::AT_ONCE;
 
 /// Most reads of the implied accesses, if others change them each time.
 const READS_MAX: u32 = 3;
@@ -42,6 +46,7 @@ pub async fn record(store: &Store, batch: &Batch, missing: &[Expelled]) -> Resul
     }
     members.retain(|(operation, _)| missing.iter().all(|one| one.operation != *operation));
     revoke_required(store, batch, &members).await?;
+    let Some((first, _)) = members.first() else { return Ok(()) };
     let mut implied = BTreeMap::new();
     for (_, change) in &members {
         let Some(wish) = change.wish() else { continue };
@@ -56,7 +61,7 @@ pub async fn record(store: &Store, batch: &Batch, missing: &[Expelled]) -> Resul
     }
     let implied = spellings::as_stored(store, implied).await?;
     for _ in 0..READS_MAX {
-        match record_as_read(store, batch, &implied).await? {
+        match record_as_read(store, batch, first, &implied).await? {
             Recording::Done => break,
             Recording::Changed => tracing::warn!(event = "implied_not_recorded", batch = %batch.id, error = "an access has changed"),
             Recording::BatchEnded => return Ok(()),
@@ -66,7 +71,8 @@ pub async fn record(store: &Store, batch: &Batch, missing: &[Expelled]) -> Resul
     revoke_required(store, batch, &members).await
 }
 
-async fn record_as_read(store: &Store, batch: &Batch, implied: &Implied) -> Result<Recording, StoreError> {
+/// `member`: a request that ends with the batch.
+async fn record_as_read(store: &Store, batch: &Batch, member: &OperationId, implied: &Implied) -> Result<Recording, StoreError> {
     let known = accesses::states(store, implied.keys().map(|(subject, target)| (subject, target))).await?;
     // Another process may have ended the batch. Then `known` may show a later revoke, which must stay in force.
     if !batch::find(store, batch.id).await?.is_some_and(|now| now.status.is_active()) {
@@ -108,8 +114,19 @@ async fn record_as_read(store: &Store, batch: &Batch, implied: &Implied) -> Resu
             Err(error) => tracing::warn!(event = "implied_not_recorded", batch = %batch.id, %error),
         }
     }
+    compare_after(store, batch, member, &removed).await?;
     has_changed |= admit(store, batch, &removed).await.contains(&AdmitOutcome::AccessChanged);
     Ok(if has_changed { Recording::Changed } else { Recording::Done })
+}
+
+/// A person can reject or withdraw these revokes, although their entries are gone. The comparison then ends their accesses.
+async fn compare_after(store: &Store, batch: &Batch, member: &OperationId, revokes: &[Member]) -> Result<(), StoreError> {
+    let targets: BTreeSet<&TargetKey> = revokes.iter().map(|revoke| &revoke.request.target).collect();
+    let all = Vec::from_iter(targets.into_iter().map(|target| Comparison::of(member.clone(), batch.partition.clone(), target.clone())));
+    for some in all.chunks(AT_ONCE) {
+        store.run(&NoteComparison::Due { comparisons: some.to_vec(), delay_s: 0 }).await?;
+    }
+    Ok(())
 }
 
 /// An offboard cannot see the accesses that a grant in a batch will add by `requires`. So Muster revokes them when that grant is merged.

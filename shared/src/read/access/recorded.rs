@@ -54,6 +54,8 @@ pub struct AccessRow {
     last_requested_at: Moment,
     /// Muster has made the last request, at the end of the access.
     pub is_expiring: bool,
+    /// The last request is a revoke that Muster has derived from another request. So a missing entry is no edit by hand.
+    pub is_implied: bool,
     /// The end that the last request asks for.
     pub requested_until: Option<Moment>,
     pub unreviewed_since: Option<Moment>,

@@ -45,6 +45,33 @@ async fn a_revoke_ends_the_entries_and_accesses_of_all_names_and_what_requires_t
 }
 
 #[tokio::test]
+async fn the_access_of_a_linked_name_ends_also_if_a_person_closes_the_batch_of_its_revoke() {
+    for is_read_first in [false, true] {
+        let journey = with_places(teams(), &[(CORE, "reader: [ann, kim-old, kim-new]\n")]).await;
+        adopt(&journey).await;
+        link(&journey).await;
+        journey.world.admitted(revoke("kim-old", "core")).await;
+        journey.settle_until(journey.claimed().await, pipeline::settlement::Progress::Succeeded).await;
+        if is_read_first {
+            pipeline::branch::follow_all(&journey.relay).await;
+        }
+
+        // Muster's own revoke for the other name shares this batch.
+        journey.forge.set_pipeline(local::gitlab::PipelinePlan::Hang);
+        journey.world.admitted(grant_with("ben", "core", json!({ "attributes": { "role": "reader" } }))).await;
+        let batch = journey.claimed().await;
+        journey.forge.close_as(2, "dave").await.expect("closed");
+        journey.settle_until(batch, pipeline::settlement::Progress::Failed).await;
+        assert_eq!(journey.world.count("operation WHERE subject_id = 'kim-new' AND code = 'closed_by_person'").await, 1);
+
+        pipeline::branch::follow_all(&journey.relay).await;
+        assert_eq!(file(&journey, CORE), "reader: [ann]\n");
+        assert_eq!([journey.binding_of("kim-new", "core").await, journey.binding_of("ann", "core").await], ["CLOSED", "ACTIVE"]);
+        assert_agree(&journey).await;
+    }
+}
+
+#[tokio::test]
 async fn a_revoke_deletes_the_file_of_a_linked_name_and_wins_against_its_grant() {
     let journey = Journey::new().await;
     push(&journey, &["access/db/kim-old.json", "access/db/kim-new.json", "access/wiki/kim-old.json"].map(|path| (path, "{}\n"))).await;

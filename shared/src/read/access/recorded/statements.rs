@@ -15,6 +15,7 @@ macro_rules! recorded {
                 target.partition_key, newest.operation_id AS last_request, newest.action AS last_action, \
                 newest.status AS last_status, newest.code AS last_code, newest.created_at AS last_requested_at, \
                 newest.requested_by = 'muster:expiry' AS is_expiring, newest.expires_at AS requested_until, binding.unreviewed_since, \
+                newest.requested_by = 'muster' AND newest.action = {Action::Revoke} AS is_implied, \
                 granted.operation_id AS granted_by, granted.code <=> 'adopted' AS is_adopted, \
                 granted.requested_by <=> 'muster:expiry' AS is_restored, \
                 granted.expires_at IS NOT NULL AND granted.withdraw_requested_at IS NULL \
