@@ -59,6 +59,7 @@ impl Resuming {
 
     async fn read_commits<T: Answer>(
         &self,
+        method: &str,
         commits: &[&str],
         arguments: &(dyn Debug + Sync),
         call: BoxFuture<'_, ForgeResult<T>>,
@@ -68,14 +69,13 @@ impl Resuming {
             return self.call(call).await;
         }
 
-        let key = format!("{arguments:?}");
+        let key = format!("{method}{arguments:?}");
         if let Some(answer) = self.answers.get(&key).and_then(|kept| kept.downcast_ref().cloned()) {
             return Ok(answer);
         }
         let answer = self.call(call).await?;
-        // A replica that does not have the commit yet can give an empty answer. But a path that a commit has never had has no commits,
-        // and the search for moves asks for many such paths.
-        if !answer.is_empty() || key.starts_with(r#"("commits_of_file""#) {
+        // A replica that lacks the commit can give an empty answer. But most paths that the search for moves asks for have no commits.
+        if !answer.is_empty() || method == "commits_of_file" {
             let bytes = key.len() + format!("{answer:?}").len();
             self.answers.put(key, bytes, Arc::new(answer.clone()));
         }
@@ -107,7 +107,8 @@ mod tests {
                 let refused: ForgeResult<()> = forge.call(Box::pin(async { Err(ForgeError::RateLimited { retry_after_s: 1 }) })).await;
                 assert!(refused.is_err());
             }
-            let read = async |answer: Vec<u8>| forge.read_commits(&[commit], &commit, Box::pin(async { Ok(answer) })).await;
+            let read =
+                async |answer: Vec<u8>| forge.read_commits("commits_between", &[commit], &commit, Box::pin(async { Ok(answer) })).await;
 
             assert_eq!(read(first.clone()).await, Ok(first.clone()));
             assert_eq!(read(vec![2]).await, Ok(if is_kept { first } else { vec![2] }));
@@ -122,7 +123,7 @@ mod tests {
         assert!(refused.is_err());
 
         for (method, second) in [("commits_of_file", vec![]), ("commits_between", vec![2])] {
-            let read = async |answer: Vec<u8>| forge.read_commits(&[&id], &(method, &id), Box::pin(async { Ok(answer) })).await;
+            let read = async |answer: Vec<u8>| forge.read_commits(method, &[&id], &id, Box::pin(async { Ok(answer) })).await;
             assert_eq!(read(vec![]).await, Ok(vec![]));
             assert_eq!(read(vec![2]).await, Ok(second), "{method}");
         }

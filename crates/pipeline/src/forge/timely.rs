@@ -30,7 +30,7 @@ impl Timely {
         tokio::time::timeout_at(self.until.into(), call).await.unwrap_or_else(|_| Err(late()))
     }
 
-    async fn read_commits<T>(&self, _: &[&str], _: &(dyn Debug + Sync), call: BoxFuture<'_, ForgeResult<T>>) -> ForgeResult<T> {
+    async fn read_commits<T>(&self, _: &str, _: &[&str], _: &(dyn Debug + Sync), call: BoxFuture<'_, ForgeResult<T>>) -> ForgeResult<T> {
         self.call(call).await
     }
 }

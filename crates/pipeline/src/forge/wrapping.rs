@@ -3,7 +3,7 @@
 /// Implements [`Forge`](super::Forge) for a type that passes each method on to its field `forge`.
 ///
 /// Each call goes through the type's method `call`. If its answer depends only on some commits, it goes through `read_commits` instead,
-/// which also gets these commits and all arguments.
+/// which also gets the name of the method, these commits and all arguments.
 #[macro_export]
 macro_rules! wrap_forge {
     ($wrapper:ty) => {
@@ -79,7 +79,7 @@ macro_rules! wrap_forge {
             }
 
             $(async fn $read(&self, $($input: $input_kind),*) -> ForgeResult<$content> {
-                self.read_commits(&[$($commit),+], &(stringify!($read), $($input),*), self.forge.$read($($input),*)).await
+                self.read_commits(stringify!($read), &[$($commit),+], &($($input),*), self.forge.$read($($input),*)).await
             })+
 
             $(async fn $name(&self, $($argument: $kind),*) -> ForgeResult<$answer> {
