@@ -8,7 +8,7 @@ mod changed;
 mod failing_files;
 mod file;
 mod heads;
-pub(crate) mod late_merges;
+pub mod late_merges;
 mod left;
 mod line;
 pub mod lost_batches;

@@ -7,9 +7,9 @@ use model::ids::{BatchId, OperationId, Principal, RequestKey, SubjectId, TargetK
 use model::request::{Earlier, Request};
 use model::state::OperationStatus;
 use pipeline::accesses::rejected_end::edited_persons;
+use pipeline::branch::late_merges;
 use pipeline::forge::Containment;
-use pipeline::relay::{EffectError, Relay, project_of};
-use pipeline::settlement::{carried, merge_request_of, reconcile};
+use pipeline::relay::{EffectError, Relay};
 use shared::StoreError;
 use shared::read::settle::{batch, failed};
 use shared::read::sweep::expiry::{self, AtEnd, ExpiredAccess, FailedAttempts};
@@ -190,30 +190,18 @@ async fn close_withdrawn(
         report.problems.push(format!("the batch {id} of the FAILED request {operation} does not exist; run the audit"));
         return Ok(Handled::Left);
     };
-    let facts = match merge_request_of(&*relay.forge, &batch).await {
-        Ok(facts) => facts,
-        Err(error) => {
-            report.problems.push(format!("whether {operation} is on the target branch is not known: {error}"));
+    match late_merges::look_for(relay, &batch).await {
+        Ok(Containment::No) => {}
+        Ok(Containment::Yes { .. }) => return Ok(if failed_still(relay, &operation).await? { Handled::Left } else { Handled::Gone }),
+        Ok(Containment::OtherContent { commit, .. }) => {
+            let problem = format!("{operation} is FAILED, but commit {commit} on the target branch has its token and different content");
+            report.problems.push(problem);
             return Ok(Handled::Left);
         }
-    };
-    if let Some(carried) = carried(&relay.store, &batch, facts.as_ref()).await? {
-        match relay.forge.target_contains(&project_of(&batch), &carried).await {
-            Ok(Containment::No) => {}
-            Ok(Containment::Yes { commit }) => {
-                reconcile(&relay.store, &batch, commit).await?;
-                return Ok(if failed_still(relay, &operation).await? { Handled::Left } else { Handled::Gone });
-            }
-            Ok(Containment::OtherContent { commit, .. }) => {
-                report
-                    .problems
-                    .push(format!("{operation} is FAILED, but commit {commit} on the target branch has its token and different content"));
-                return Ok(Handled::Left);
-            }
-            Err(error) => {
-                report.problems.push(format!("whether {operation} is on the target branch is not known: {error}"));
-                return Ok(Handled::Left);
-            }
+        Err(EffectError::Store(error)) => return Err(error),
+        Err(EffectError::Forge(error)) => {
+            report.problems.push(format!("whether {operation} is on the target branch is not known: {error}"));
+            return Ok(Handled::Left);
         }
     }
     // It needs no version: a withdrawn request never waits again, so no other batch can have carried it since the read.

@@ -31,7 +31,10 @@ pub(super) async fn correct(relay: &Relay, moved: &Moved<'_>) -> Result<(), Effe
 }
 
 /// Asks Git about a FAILED batch. Its members become MERGED if the target branch has it as Muster has committed it.
-pub(crate) async fn look_for(relay: &Relay, batch: &Batch) -> Result<Containment, EffectError> {
+///
+/// # Errors
+/// If the database or the forge does not answer.
+pub async fn look_for(relay: &Relay, batch: &Batch) -> Result<Containment, EffectError> {
     let facts = merge_request_of(&*relay.forge, batch).await?;
     let Some(carried) = carried(&relay.store, batch, facts.as_ref()).await? else { return Ok(Containment::No) };
 

@@ -35,6 +35,7 @@ async fn the_next_read_finds_the_merge_of_a_closed_merge_request() {
 
     follow(&journey).await;
     assert_eq!(journey.status_of(&build).await, "MERGED");
+    assert_eq!(journey.world.count("unread_work").await, 0);
     assert_eq!(journey.world.count("value_change WHERE new_value LIKE '%v41%' AND commit_sha IS NOT NULL").await, 0, "no commit by hand");
     journey.forge.set_pipeline(PipelinePlan::pass(Duration::ZERO));
     assert_ends(&journey, &sent(&journey, job(42, &[("tag", "v42")])).await, "MERGED").await;
