@@ -13,4 +13,5 @@ pub mod rejected_end;
 pub use compare::{Difference, Finding, compare};
 pub(crate) use compare::{folded, of_access};
 pub use own_changes::compare_own_changes;
+pub(crate) use record::note_due;
 pub use record::{AT_ONCE, Recorder};

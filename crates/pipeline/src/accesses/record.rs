@@ -4,6 +4,7 @@ use model::ids::{OperationId, TargetKey};
 use model::state::HandChange;
 use places::Places;
 use shared::StoreError;
+use shared::read::access::comparisons::Comparison;
 use shared::read::partitions::{self, Partition};
 use shared::read::persons::names_of;
 use shared::read::{spellings, targets};
@@ -11,6 +12,7 @@ use shared::store::Store;
 use shared::transactions::access::adopt::{Adopt, AdoptOutcome, Present};
 use shared::transactions::access::by_hand::{ComparedHead, HandEdit};
 use shared::transactions::access::end_absent::{ACCESSES_MAX, Absent, EndAbsent, EndAbsentOutcome};
+use shared::transactions::access::note_comparison::NoteComparison;
 use shared::transactions::command::{Command, CommandOutcome};
 use shared::transactions::operate::set_target::SetTarget;
 
@@ -114,11 +116,21 @@ impl Recorder<'_> {
     }
 }
 
+/// Asks the reader of the branch for these comparisons, after a delay.
+pub(crate) async fn note_due(store: &Store, comparisons: &[Comparison], delay_s: u32) -> Result<(), StoreError> {
+    for some in comparisons.chunks(AT_ONCE) {
+        store.run(&NoteComparison::Due { comparisons: some.to_vec(), delay_s }).await?;
+    }
+    Ok(())
+}
+
 fn ending(finding: &Finding) -> Option<Absent> {
     let (subject, target) = finding.key.clone();
     let row = &finding.recorded.as_ref()?.row;
     let granted_by = row.granted_by.clone()?;
     let kind = if finding.lacks_list { HandChange::ListRemoved } else { HandChange::Removed };
-    let by_hand = (!row.is_implied).then(|| HandEdit { kind, by: finding.by.clone(), carried_from: None, unreviewed_since: None });
+    // A commit gets an author only if it has made this edit.
+    let is_by_hand = !row.is_implied || finding.by.as_ref().is_some_and(|by| by.author.is_some());
+    let by_hand = is_by_hand.then(|| HandEdit { kind, by: finding.by.clone(), carried_from: None, unreviewed_since: None });
     Some(Absent { subject, target, granted_by, operation: OperationId::new(), by_hand })
 }

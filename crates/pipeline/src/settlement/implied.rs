@@ -15,10 +15,9 @@ use shared::read::settle::batch::{self, Batch};
 use shared::read::spellings;
 use shared::store::Store;
 use shared::transactions::access::adopt::{ACCESSES_MAX, Adopt, AdoptOutcome, Present};
-use shared::transactions::access::note_comparison::NoteComparison;
 use shared::transactions::admit::{AdmitOutcome, Member, Terms, admit_all};
 
-use crate::accesses::AT_ONCE;
+use crate::accesses::note_due;
 
 /// Most reads of the implied accesses, if others change them each time.
 const READS_MAX: u32 = 3;
@@ -123,10 +122,7 @@ async fn record_as_read(store: &Store, batch: &Batch, member: &OperationId, impl
 async fn compare_after(store: &Store, batch: &Batch, member: &OperationId, revokes: &[Member]) -> Result<(), StoreError> {
     let targets: BTreeSet<&TargetKey> = revokes.iter().map(|revoke| &revoke.request.target).collect();
     let all = Vec::from_iter(targets.into_iter().map(|target| Comparison::of(member.clone(), batch.partition.clone(), target.clone())));
-    for some in all.chunks(AT_ONCE) {
-        store.run(&NoteComparison::Due { comparisons: some.to_vec(), delay_s: 0 }).await?;
-    }
-    Ok(())
+    note_due(store, &all, 0).await
 }
 
 /// An offboard cannot see the accesses that a grant in a batch will add by `requires`. So Muster revokes them when that grant is merged.

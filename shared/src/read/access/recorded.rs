@@ -54,7 +54,7 @@ pub struct AccessRow {
     last_requested_at: Moment,
     /// Muster has made the last request, at the end of the access.
     pub is_expiring: bool,
-    /// The last request is a revoke that Muster has derived from another request. So a missing entry is no edit by hand.
+    /// The last request is a revoke that Muster has derived from another request. That request may have removed the entry.
     pub is_implied: bool,
     /// The end that the last request asks for.
     pub requested_until: Option<Moment>,

@@ -45,7 +45,7 @@ async fn a_revoke_ends_the_entries_and_accesses_of_all_names_and_what_requires_t
 }
 
 #[tokio::test]
-async fn the_access_of_a_linked_name_ends_also_if_a_person_closes_the_batch_of_its_revoke() {
+async fn a_linked_access_ends_although_its_revoke_is_rejected() {
     for is_read_first in [false, true] {
         let journey = with_places(teams(), &[(CORE, "reader: [ann, kim-old, kim-new]\n")]).await;
         adopt(&journey).await;
@@ -66,9 +66,26 @@ async fn the_access_of_a_linked_name_ends_also_if_a_person_closes_the_batch_of_i
 
         pipeline::branch::follow_all(&journey.relay).await;
         assert_eq!(file(&journey, CORE), "reader: [ann]\n");
+        assert_eq!(journey.world.rows::<String>("SELECT CONCAT_WS(' ', kind, commit_sha, author) FROM hand_edit", ()).await, [""; 0]);
         assert_eq!([journey.binding_of("kim-new", "core").await, journey.binding_of("ann", "core").await], ["CLOSED", "ACTIVE"]);
         assert_agree(&journey).await;
     }
+}
+
+#[tokio::test]
+async fn a_removal_after_a_rejected_revoke_of_muster_keeps_its_author() {
+    let journey = by_hand::adopted("ann: reader, kim: reader").await;
+    journey.forge.set_pipeline(local::gitlab::PipelinePlan::Hang);
+    let rejected = journey.world.admitted(revoke("kim", "core")).await;
+    let batch = journey.claimed().await;
+    journey.forge.close_as(1, "dave").await.expect("closed");
+    journey.settle_until(batch, pipeline::settlement::Progress::Failed).await;
+    // As after a late merge.
+    journey.world.sql("UPDATE operation SET requested_by = 'muster' WHERE operation_id = ?", (&rejected,)).await;
+
+    by_hand::edit(&journey, "ann: reader").await;
+    assert_eq!(journey.binding_of("kim", "core").await, "CLOSED");
+    assert_eq!(journey.world.rows::<String>("SELECT author FROM hand_edit", ()).await, ["dora"]);
 }
 
 #[tokio::test]

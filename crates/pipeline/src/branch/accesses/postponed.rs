@@ -12,10 +12,9 @@ use shared::read::partitions::Partition;
 use shared::read::settle::{batch, corrections};
 use shared::store::Store;
 use shared::transactions::access::by_hand::Committed;
-use shared::transactions::access::note_comparison::NoteComparison;
 use shared::transactions::admit::withdraw::{WaitingEnd, Withdraw};
 
-use crate::accesses::{AT_ONCE, Difference, Finding, folded};
+use crate::accesses::{Difference, Finding, folded, note_due};
 use crate::branch::{Moved, own};
 
 /// Time for a sweep to record that a failed batch was merged.
@@ -55,7 +54,7 @@ pub(super) async fn take_own_work(
             findings.push(finding);
         }
     }
-    note(store, &awaiting, 0).await?;
+    note_due(store, &awaiting, 0).await?;
     compare_later(store, partition, later, LATE_MERGE_S).await
 }
 
@@ -72,19 +71,12 @@ pub(super) async fn compare_later(
     delay_s: u32,
 ) -> Result<(), StoreError> {
     let all: Vec<_> = targets.into_iter().map(|target| comparison(OperationId::new(), partition, target, None)).collect();
-    note(store, &all, delay_s).await
+    note_due(store, &all, delay_s).await
 }
 
 pub(super) fn comparison(operation_id: OperationId, partition: &Partition, target_key: TargetKey, by: Option<Committed>) -> Comparison {
     let (commit_sha, author) = by.map_or((None, None), |by| (Some(by.commit), by.author));
     Comparison { operation_id, partition_key: partition.key.clone(), target_key, commit_sha, author }
-}
-
-async fn note(store: &Store, comparisons: &[Comparison], delay_s: u32) -> Result<(), StoreError> {
-    for some in comparisons.chunks(AT_ONCE) {
-        store.run(&NoteComparison::Due { comparisons: some.to_vec(), delay_s }).await?;
-    }
-    Ok(())
 }
 
 /// The members of the active batch that can change other accesses than their own.
