@@ -4919,6 +4919,13 @@
   replacement: "facts.as_ref().filter(|_| false)"
   killers: [gitlab::squashing::a_persons_squash_of_a_failed_batch_is_recorded_without_a_webhook]
 
+- id: R-file-commits
+  what: "without a list of the branch's commits, those of the file are compared"
+  file: crates/pipeline/src/history/file_commits.rs
+  text: "!self.is_of_batch(&commit) &&"
+  replacement: "!self.is_of_batch(&commit) && commit.id.is_empty() &&"
+  killers: [sweep::branches::costly::file_commits::a_revert_between_two_reads_stops_a_build_and_is_named]
+
 - id: S-look-note-running
   what: "only a running batch gets a note"
   statement: note_look.set_note_of_running_batch

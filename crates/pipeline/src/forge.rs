@@ -251,6 +251,7 @@ pub trait Forge: Send + Sync {
     async fn changed_files(&self, project: &ProjectRef, before: &str, after: &str) -> ForgeResult<Vec<FileDifference>>;
 
     /// The newest commits of `head` that have changed this path, also those of merged branches; one call.
+    /// GitLab omits merges, and goes on with the commits of a file from which this one was renamed or copied.
     async fn commits_of_file(&self, project: &ProjectRef, head: &str, path: &str, most: usize) -> ForgeResult<Vec<Commit>>;
 
     /// Result of the target branch's own last finished pipeline at or before `commit`, and of the newest one.

@@ -1,6 +1,7 @@
 //! Finds out whether the places of a change have got other values on the target branch, and by whose commit.
 
 mod batches;
+mod file_commits;
 mod line;
 mod moved;
 mod stored;
@@ -46,7 +47,7 @@ pub struct History<'h> {
     store: &'h Store,
     project: &'h ProjectRef,
     pub head: &'h str,
-    /// The reader of the branch has skipped commits, so a list of them may always fail. Then only the files are compared.
+    /// The reader of the branch has skipped commits, so a list of them may always fail. Then the commits of each file are listed.
     pub has_gap: bool,
     paths: Vec<String>,
     /// The edits of all changes, by file.
@@ -73,6 +74,10 @@ pub struct History<'h> {
     entries: BTreeMap<(String, String), Entries>,
     /// The result of [`Commits::former_heads`] for each start.
     lines: BTreeMap<String, Option<Vec<String>>>,
+    /// Whether the target branch still contains this commit.
+    on_target: BTreeMap<String, bool>,
+    /// By a commit and the present path of a file: the later commits of that file.
+    file_commits: BTreeMap<(String, String), Vec<Commit>>,
     /// By the present path of a file: its moves, the oldest first.
     moves: BTreeMap<String, Vec<FileMove>>,
     /// By a commit that a force-push has removed, and the present path of a file: the commit and the path that have it.
@@ -117,6 +122,8 @@ impl<'h> History<'h> {
             contents: Contents::new(&*relay.forge, project),
             entries: BTreeMap::new(),
             lines: BTreeMap::new(),
+            on_target: BTreeMap::new(),
+            file_commits: BTreeMap::new(),
             moves: BTreeMap::new(),
             removed: BTreeMap::new(),
             deleted: BTreeMap::new(),
@@ -219,7 +226,7 @@ impl<'h> History<'h> {
         Ok(&self.commits)
     }
 
-    /// Whether [`Self::changer`] could compare only `since` and the head, because the forge has not listed the commits between them.
+    /// Whether [`Self::changer`] may have missed a commit after `since`, because the forge has not listed those of the branch.
     pub fn lacks_list(&self, since: &str) -> bool {
         self.has_gap && self.lines.get(since).is_some_and(Option::is_none)
     }
@@ -237,10 +244,12 @@ impl<'h> History<'h> {
             Some(line.into_iter().map(str::to_owned).collect())
         });
         let Some(line) = line.clone() else {
-            // After a rebase, old commits look like new ones. So only the heads that Muster has seen count.
             self.find_in_removed(since, path).await?;
             if self.has_changed(since, path, change).await? && !self.is_changed_by_batches(since, path, change).await? {
                 return self.changer_between(since, self.head, path, change).await;
+            }
+            if let Some(changer) = self.changer_of_file(since, path, change).await? {
+                return Ok(Some(changer));
             }
             return Ok(self.has_unread_change(since, path, change).await?.then_some(Changer::Unknown));
         };

@@ -16,7 +16,7 @@ pub(super) struct MergedBatch {
     pub start: String,
     pub head: String,
     merge: String,
-    token: String,
+    pub token: String,
     ended_at: Option<Moment>,
 }
 

@@ -1,4 +1,4 @@
-//! Without a list of commits, the heads that the reader of the branch has seen still show a value that came and went.
+//! A force-push can remove a value that came and went. The heads that the reader of the branch has seen still show it.
 //!
 //! The history of values has such a value only after the reader has done its rows. Until then, these rows name the heads.
 
@@ -10,7 +10,7 @@ use super::History;
 use crate::forge::{ForgeError, ForgeResult};
 
 /// Each head costs up to two calls of the forge.
-const HEADS_MAX: usize = 10;
+const COMPARED_HEADS_MAX: usize = 10;
 
 impl History<'_> {
     /// Call it before the history of values is read. A row that is done in between is then in one of them.
@@ -44,7 +44,7 @@ impl History<'_> {
         let both_ends = rows.flat_map(|work| [&work.after_sha, &work.since_sha]);
         let mut heads: Vec<String> = both_ends.filter(|head| *head != self.head && *head != since).cloned().collect();
         heads.dedup();
-        heads.truncate(HEADS_MAX);
+        heads.truncate(COMPARED_HEADS_MAX);
         heads
     }
 

@@ -147,8 +147,8 @@ async fn compare_with(relay: &Relay, batch: &Batch, head: &str) -> Result<Start,
     if commits.is_empty() && has_recorded_commit(&relay.store, batch, &members).await? {
         return Ok(Start::Outdated);
     }
-    // A value needs two commits to go away and come back.
-    if commits.len() > 1 {
+    // A value needs two commits to go away and come back. Without a list, their number is not known.
+    if commits.len() != 1 {
         history.read_recorded().await?;
         if has_changed_value(&mut history, compared, &members).await? {
             return Ok(Start::Outdated);

@@ -157,7 +157,9 @@ pub(crate) async fn list(call: Call) -> ApiResult<Response> {
     // GitLab answers an empty list for an unknown ref.
     let Some(revisions) = revisions(&call.app, &reference).await? else { return Ok(paged(&call, &[])) };
     let path = call.params.filled("path");
-    let args: Vec<&str> = revisions.iter().map(String::as_str).chain(["--"]).chain(path.as_deref()).collect();
+    // GitLab follows a path through renames and copies.
+    let follow = path.as_ref().map(|_| "--follow");
+    let args: Vec<&str> = revisions.iter().map(String::as_str).chain(follow).chain(["--"]).chain(path.as_deref()).collect();
     let commits = commit_view::log(&call.app, &args).await?;
     Ok(paged(&call, &commits))
 }

@@ -11,14 +11,13 @@ use model::state::MoveEvidence;
 
 use super::texts::File;
 use super::{COMPARED_TEXTS_MAX, Comparison, Search};
-use crate::forge::{Commit, FileDifference, ForgeResult};
+use crate::forge::{FileDifference, ForgeResult};
+use crate::past::new_commits_of_file;
 use crate::relay::EffectError;
 
 /// For one comparison, Muster follows so many files of each end, and searches so many commits.
 const FILES_MAX: usize = 20;
 const COMMITS_MAX: usize = 30;
-/// So many commits of a path are listed.
-const LISTED_MAX: usize = 100;
 
 /// What one commit has changed.
 struct Searched {
@@ -137,7 +136,7 @@ impl Search<'_> {
         let mut origin = Origin { commit: head.to_owned(), file: file.clone() };
         'paths: loop {
             let path = origin.file.0.clone();
-            let (own, has_common) = self.own_commits(&path, &origin.commit, other).await?;
+            let (own, has_common) = new_commits_of_file(self.project.at(&*self.relay.forge, &origin.commit), other, &[&path]).await?;
             for commit in own {
                 let parent = match &commit.parents[..] {
                     [] => return Ok(None),
@@ -163,19 +162,6 @@ impl Search<'_> {
             // Without a common commit, a merge has made the file, or the list is too short.
             return Ok(has_common.then_some(origin));
         }
-    }
-
-    /// The commits of a path that only `head` contains, the newest first. Also says whether `other` contains one of its commits.
-    async fn own_commits(&self, path: &str, head: &str, other: &str) -> ForgeResult<(Vec<Commit>, bool)> {
-        let common = self.relay.forge.commits_of_file(self.project, other, path, LISTED_MAX).await?;
-        let is_common = |commit: &Commit| common.iter().any(|known| known.id == commit.id);
-        let mut listed = self.relay.forge.commits_of_file(self.project, head, path, LISTED_MAX).await?;
-
-        // The order is by date, so both kinds alternate after a merge. Behind the last common commit, the other list may have ended.
-        let last_common = listed.iter().rposition(is_common);
-        listed.truncate(last_common.unwrap_or(listed.len()));
-        listed.retain(|commit| !is_common(commit));
-        Ok((listed, last_common.is_some()))
     }
 
     /// The rules are those for a listed commit.

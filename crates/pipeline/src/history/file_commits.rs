@@ -1,0 +1,73 @@
+//! If the forge does not list the commits of the branch, those of one file still show a value that came and went.
+//!
+//! They can lack a commit, because Git omits the side of a merge that has left no change. So the callers also ask the history of values.
+
+use model::request::Change;
+
+use super::{Changer, History};
+use crate::forge::trailer::carries;
+use crate::forge::{Commit, ForgeResult};
+use crate::past::new_commits_of_file;
+
+impl History<'_> {
+    /// The newest commit of others after `since` that has changed the places of the change in this file.
+    ///
+    /// If the forge does not list these commits either, the caller gets its error and waits.
+    pub(super) async fn changer_of_file(&mut self, since: &str, path: &str, change: &Change) -> ForgeResult<Option<Changer>> {
+        // After a rebase, old commits look like new ones.
+        if !self.is_on_target(since).await? || self.has_values(path, change).await? {
+            return Ok(None);
+        }
+
+        for commit in self.commits_of_file(since, path).await? {
+            if !self.is_of_batch(&commit) && self.has_changed_in(&commit, path, change).await? {
+                return Ok(Some(Changer::Commit { id: commit.id, author: commit.author, committed_at: commit.committed_at }));
+            }
+        }
+        Ok(None)
+    }
+
+    async fn commits_of_file(&mut self, since: &str, path: &str) -> ForgeResult<Vec<Commit>> {
+        let key = (since.to_owned(), path.to_owned());
+        if !self.file_commits.contains_key(&key) {
+            let old_paths = self.moves.get(path).into_iter().flatten().rev().map(|moved| moved.from.as_str());
+            let paths: Vec<&str> = std::iter::once(path).chain(old_paths).collect();
+            let (commits, _) = new_commits_of_file(self.project.at(self.forge, self.head), since, &paths).await?;
+            self.file_commits.insert(key.clone(), commits);
+        }
+        Ok(self.file_commits[&key].clone())
+    }
+
+    async fn is_on_target(&mut self, commit: &str) -> ForgeResult<bool> {
+        if !self.on_target.contains_key(commit) {
+            self.on_target.insert(commit.to_owned(), self.forge.is_on_target(self.project, commit).await?);
+        }
+        Ok(self.on_target[commit])
+    }
+
+    fn is_of_batch(&self, commit: &Commit) -> bool {
+        let mut tokens = self.heads.values().chain(self.merged.values().map(|batch| &batch.token));
+        self.ours.contains(&commit.id) || tokens.any(|token| carries(&commit.message, token))
+    }
+
+    /// A merge that has the values of one parent has only brought them in.
+    async fn has_changed_in(&mut self, commit: &Commit, path: &str, change: &Change) -> ForgeResult<bool> {
+        self.find_in_removed(&commit.id, path).await?;
+        // A syntax error and its repair change no value.
+        let Some(after) = self.values(&commit.id, path, change).await? else { return Ok(false) };
+
+        for parent in &commit.parents {
+            self.find_in_removed(parent, path).await?;
+            let Some(before) = self.values(parent, path, change).await? else { return Ok(false) };
+            // Between the two commits of a move, no path has the file.
+            let is_half_of_move = self.moves.contains_key(path) && (before.is_empty() || after.is_empty());
+            if before == after || is_half_of_move {
+                return Ok(false);
+            }
+            if self.is_away(parent, &commit.id, path).await? || self.is_away(&commit.id, parent, path).await? {
+                return Ok(false);
+            }
+        }
+        Ok(!commit.parents.is_empty())
+    }
+}

@@ -1,0 +1,193 @@
+//! If the forge does not list the commits of the branch, those of a file show a value that came and went between two reads.
+
+use local::gitlab::{Fault, PipelinePlan};
+use model::ids::OperationId;
+use muster_tests::journey::{Journey, stop_at};
+use pipeline::settlement::Progress;
+use serde_json::json;
+
+use crate::places::push;
+use crate::sweep::branches::{break_list, follow, git, pass_pipeline, skip_list};
+use crate::values::costly::incidents::{assert_ends, by_hand, sent, shop, text};
+use crate::values::{SHOP, job};
+
+const STORE: &str = "access/apps/store.yaml";
+const REJECTED: &str = "REJECTED changed_by_others";
+
+type Files<'f> = &'f [(&'f str, Option<&'f str>)];
+
+/// The tag of the shop is `v40`, and has no history.
+async fn waiting_build() -> (Journey, OperationId) {
+    let journey = shop().await;
+    let build = sent(&journey, job(41, &[("tag", "v41")])).await;
+    break_list(&journey, &follow(&journey).await);
+    (journey, build)
+}
+
+async fn commit(journey: &Journey, files: Files<'_>) {
+    journey.forge.push_as("dora", "main", files, "Change the shop").await.expect("a push");
+}
+
+#[tokio::test]
+async fn a_revert_between_two_reads_stops_a_build_and_is_named() {
+    let (journey, build) = waiting_build().await;
+    by_hand(&journey, "main", &text("hotfix", "one")).await;
+    let revert = by_hand(&journey, "main", &text("v40", "one")).await;
+    by_hand(&journey, "main", &text("v40", "two")).await;
+    skip_list(&journey).await;
+
+    assert_ends(&journey, &build, &format!("{REJECTED}: commit {revert} by dora changed {SHOP} tag")).await;
+}
+
+#[tokio::test]
+async fn only_another_value_or_a_deletion_stops_a_build() {
+    let (first, other_key) = (text("v40", "one"), text("v40", "two"));
+    let stories: [(Files<'_>, &str); 4] = [
+        (&[(SHOP, Some(&other_key))], "MERGED"),
+        (&[(SHOP, Some("tag: [\n"))], "MERGED"),
+        (&[(SHOP, None), (STORE, Some(&first))], "MERGED"),
+        (&[(SHOP, None)], REJECTED),
+    ];
+    for (away, end) in stories {
+        println!("{away:?}");
+        let (journey, build) = waiting_build().await;
+        commit(&journey, away).await;
+        let mut back = vec![(SHOP, Some(first.as_str()))];
+        back.extend(away.iter().skip(1).map(|(path, _)| (*path, None)));
+        commit(&journey, &back).await;
+        skip_list(&journey).await;
+
+        assert_ends(&journey, &build, end).await;
+    }
+}
+
+#[tokio::test]
+async fn a_revert_to_the_value_of_the_build_does_not_reject_it() {
+    let (journey, build) = waiting_build().await;
+    for tag in ["hotfix", "v41"] {
+        by_hand(&journey, "main", &text(tag, "one")).await;
+    }
+    skip_list(&journey).await;
+
+    assert_ends(&journey, &build, "MERGED").await;
+}
+
+#[tokio::test]
+async fn a_merged_branch_with_an_older_value_stops_no_build() {
+    let journey = shop().await;
+    git(&journey, &["branch", "side", "main"]);
+    by_hand(&journey, "main", &text("v39", "one")).await;
+    let build = sent(&journey, job(41, &[("tag", "v41")])).await;
+    let start = follow(&journey).await;
+    break_list(&journey, &start);
+
+    let side = by_hand(&journey, "side", &text("v40", "two")).await;
+    let merged = by_hand(&journey, "main", &text("v39", "two")).await;
+    let merge = git(&journey, &["commit-tree", &format!("{merged}^{{tree}}"), "-p", &start, "-p", &side, "-m", "Merge"]);
+    git(&journey, &["update-ref", "refs/heads/main", merge.trim()]);
+    skip_list(&journey).await;
+
+    assert_ends(&journey, &build, "MERGED").await;
+}
+
+#[tokio::test]
+async fn a_revert_of_the_build_before_stops_the_next_one_also_if_its_value_returns() {
+    let journey = shop().await;
+    sent(&journey, job(41, &[("tag", "v41")])).await;
+    journey.forge.set_pipeline(PipelinePlan::Hang);
+    let batch = journey.claimed().await;
+    journey.armed(batch).await;
+    let second = sent(&journey, job(42, &[("tag", "v42")])).await;
+    break_list(&journey, &follow(&journey).await);
+    pass_pipeline(&journey, batch).await;
+
+    for tag in ["v40", "v41"] {
+        by_hand(&journey, "main", &text(tag, "one")).await;
+    }
+    skip_list(&journey).await;
+    assert_ends(&journey, &second, REJECTED).await;
+}
+
+#[tokio::test]
+async fn a_revert_at_the_old_path_of_a_moved_file_stops_a_build() {
+    for (away, end) in [(text("hotfix", "one"), REJECTED), (text("v40", "two"), "MERGED")] {
+        let (journey, build) = waiting_build().await;
+        let first = text("v40", "one");
+        by_hand(&journey, "main", &away).await;
+        by_hand(&journey, "main", &first).await;
+        commit(&journey, &[(SHOP, None), (STORE, Some(&first))]).await;
+        skip_list(&journey).await;
+
+        assert_ends(&journey, &build, end).await;
+    }
+}
+
+#[tokio::test]
+async fn a_commit_before_a_build_does_not_stop_it_after_a_move() {
+    let journey = shop().await;
+    let moved = text("v39", "one");
+    by_hand(&journey, "main", &moved).await;
+    let build = sent(&journey, job(41, &[("tag", "v41")])).await;
+    break_list(&journey, &follow(&journey).await);
+
+    commit(&journey, &[(SHOP, None), (STORE, Some(&moved))]).await;
+    skip_list(&journey).await;
+    assert_ends(&journey, &build, "MERGED").await;
+}
+
+#[tokio::test]
+async fn after_a_force_push_the_history_shows_a_revert() {
+    let journey = shop().await;
+    assert_ends(&journey, &sent(&journey, job(39, &[("tag", "v39")])).await, "MERGED").await;
+    push(&journey, &[("notes.txt", "A mistake.\n")]).await;
+    let build = sent(&journey, job(41, &[("tag", "v41")])).await;
+    git(&journey, &["update-ref", "refs/heads/main", "main^"]);
+    push(&journey, &[("notes.txt", "Later.\n")]).await;
+
+    break_list(&journey, &follow(&journey).await);
+    by_hand(&journey, "main", &text("hotfix", "one")).await;
+    skip_list(&journey).await;
+    by_hand(&journey, "main", &text("v39", "one")).await;
+    follow(&journey).await;
+    assert_ends(&journey, &build, REJECTED).await;
+}
+
+#[tokio::test]
+async fn an_open_batch_does_not_fit_after_a_revert_between_two_reads() {
+    for (away, fits) in [(text("hotfix", "one"), false), (text("v40", "two"), true)] {
+        let journey = shop().await;
+        sent(&journey, job(41, &[("tag", "v41")])).await;
+        journey.forge.set_pipeline(PipelinePlan::Hang);
+        let batch = journey.claimed().await;
+        journey.armed(batch).await;
+        break_list(&journey, &follow(&journey).await);
+
+        by_hand(&journey, "main", &away).await;
+        let head = by_hand(&journey, "main", &text("v40", "one")).await;
+        skip_list(&journey).await;
+        assert_eq!(journey.settle(batch).await, Progress::Waiting);
+
+        let fitting: Option<String> = journey.world.scalar("SELECT fits_sha FROM merge_batch WHERE id = ?", (batch,)).await;
+        assert_eq!(fitting == Some(head), fits);
+    }
+}
+
+#[tokio::test]
+async fn a_build_waits_while_the_commits_of_its_file_fail_too() {
+    for (away, end) in [(text("hotfix", "one"), REJECTED), (text("v40", "two"), "MERGED")] {
+        let (journey, build) = waiting_build().await;
+        by_hand(&journey, "main", &away).await;
+        by_hand(&journey, "main", &text("v40", "one")).await;
+        push(&journey, &[("notes.txt", "Later.\n")]).await;
+        skip_list(&journey).await;
+
+        journey.forge.inject(Fault::broken("GET", "shop.yaml&per_page=").times(1_000));
+        let _ = claim_round::handle(&journey.relay, json!({ "partition": "default" }), stop_at()).await;
+        assert_eq!((journey.status_of(&build).await.as_str(), journey.forge.merge_requests().len()), ("IN_BATCH", 0));
+
+        journey.forge.clear_faults();
+        journey.world.age_seconds(60).await;
+        journey.sweep().await;
+        assert_ends(&journey, &build, end).await;
+    }
+}
