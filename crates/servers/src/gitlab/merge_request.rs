@@ -139,6 +139,14 @@ pub(crate) struct MergeRequest {
 }
 
 impl MergeRequest {
+    pub fn close(&mut self, by: &Person) {
+        self.state = MrState::Closed;
+        self.closed = Some((OffsetDateTime::now_utc(), by.clone()));
+        self.updated_at = OffsetDateTime::now_utc();
+        self.auto_merge = None;
+        self.merge_error = None;
+    }
+
     pub fn draft(&self) -> bool {
         let title = self.title.to_lowercase();
         ["draft:", "[draft]", "(draft)"].iter().any(|mark| title.starts_with(mark))

@@ -61,7 +61,14 @@ impl App {
             let mut world = self.world();
             let keeps_armed = world.knobs.project.merge_method == MergeMethod::Merge;
             let Some(found) = world.merge_requests.get_mut(&iid) else { return Ok(()) };
+            let is_deleted_by_push = source.is_none() && !found.source_missing;
             found.source_missing = source.is_none();
+            if is_deleted_by_push && found.state == MrState::Opened {
+                let by = Person::named("someone");
+                found.close(&by);
+                self.announce(&mut world, iid, Action::Close, &by);
+                return Ok(());
+            }
             if found.target_head != target && !keeps_armed {
                 found.auto_merge = None;
             }

@@ -84,11 +84,7 @@ pub(crate) async fn close(app: &Arc<App>, iid: u64, by: &Person) -> ApiResult<()
             return Ok(());
         };
         let seen = found.clone();
-        found.state = MrState::Closed;
-        found.closed = Some((OffsetDateTime::now_utc(), by.clone()));
-        found.updated_at = OffsetDateTime::now_utc();
-        found.auto_merge = None;
-        found.merge_error = None;
+        found.close(by);
         app.announce(&mut world, iid, Action::Close, by);
         let race = take(&mut world.knobs.closed_yet_merged);
         (seen, race, Duration::from_millis(world.knobs.closed_yet_merged_after_ms))
@@ -110,11 +106,9 @@ pub(crate) async fn close(app: &Arc<App>, iid: u64, by: &Person) -> ApiResult<()
 
 /// Deletes a branch. GitLab then closes its open merge requests in the name of the same user.
 pub(crate) async fn delete_branch(app: &Arc<App>, branch: &str, by: &Person) -> anyhow::Result<()> {
-    {
+    let orphans: Vec<u64> = {
         let _gate = app.gate.lock().await;
         app.repo.delete_branch(branch).await?;
-    }
-    let orphans: Vec<u64> = {
         let mut world = app.world();
         let open = world.merge_requests.values_mut().filter(|found| found.state == MrState::Opened && found.source_branch == branch);
         open.map(|found| {
