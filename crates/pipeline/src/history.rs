@@ -23,6 +23,7 @@ use shared::read::values::current;
 use shared::store::Store;
 
 use self::batches::MergedBatch;
+use self::line::{Compare, OlderSearch};
 use crate::forge::trailer::carries;
 use crate::forge::{Commit, Forge, ForgeError, ForgeResult, ProjectRef};
 use crate::past::{Commits, Contents};
@@ -78,12 +79,13 @@ pub struct History<'h> {
     on_target: BTreeMap<String, bool>,
     /// By a commit and the present path of a file: the later commits of that file.
     file_commits: BTreeMap<(String, String), Vec<Commit>>,
+    older: OlderSearch,
     /// By the present path of a file: its moves, the oldest first.
     moves: BTreeMap<String, Vec<FileMove>>,
     /// By a commit that a force-push has removed, and the present path of a file: the commit and the path that have it.
     removed: BTreeMap<(String, String), (String, String)>,
-    /// By two commits: the blob ids of the files that only the first one has.
-    deleted: BTreeMap<(String, String), BTreeSet<String>>,
+    /// By two commits: the paths that only the first one has, by their blob ids.
+    deleted: BTreeMap<(String, String), BTreeMap<String, String>>,
 }
 
 impl<'h> History<'h> {
@@ -123,6 +125,7 @@ impl<'h> History<'h> {
             entries: BTreeMap::new(),
             lines: BTreeMap::new(),
             on_target: BTreeMap::new(),
+            older: OlderSearch::default(),
             file_commits: BTreeMap::new(),
             moves: BTreeMap::new(),
             removed: BTreeMap::new(),
@@ -254,7 +257,10 @@ impl<'h> History<'h> {
             return Ok(self.has_unread_change(since, path, change).await?.then_some(Changer::Unknown));
         };
         let mut newer = 0;
-        for older in line::compared(&line, &self.ours, &self.known) {
+        for (older, compare) in self.compared(&line, path).await? {
+            if compare == Compare::IfInTime && !self.older.has_time() {
+                continue;
+            }
             let is_all_ours = line[newer..older].iter().all(|id| self.ours.contains(id));
             if !is_all_ours && self.blob(&line[older], path).await? != self.blob(&line[newer], path).await? {
                 let before = self.values(&line[older], path, change).await?;

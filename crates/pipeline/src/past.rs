@@ -10,7 +10,7 @@ pub use commits::Commits;
 pub use contents::Contents;
 
 /// So many commits of a path are listed.
-const FILE_COMMITS_MAX: usize = 100;
+pub const FILE_COMMITS_MAX: usize = 100;
 
 /// The ids of `since`, and of each later commit up to the head. A move has followed `since` if its `before_sha` is among them.
 pub async fn commits_from(head: At<'_>, since: &str) -> ForgeResult<BTreeSet<String>> {

@@ -30,9 +30,7 @@ impl History<'_> {
     async fn commits_of_file(&mut self, since: &str, path: &str) -> ForgeResult<Vec<Commit>> {
         let key = (since.to_owned(), path.to_owned());
         if !self.file_commits.contains_key(&key) {
-            let old_paths = self.moves.get(path).into_iter().flatten().rev().map(|moved| moved.from.as_str());
-            let paths: Vec<&str> = std::iter::once(path).chain(old_paths).collect();
-            let (commits, _) = new_commits_of_file(self.project.at(self.forge, self.head), since, &paths).await?;
+            let (commits, _) = new_commits_of_file(self.project.at(self.forge, self.head), since, &self.paths_of(path)).await?;
             self.file_commits.insert(key.clone(), commits);
         }
         Ok(self.file_commits[&key].clone())
@@ -64,10 +62,18 @@ impl History<'_> {
             if before == after || is_half_of_move {
                 return Ok(false);
             }
-            if self.is_away(parent, &commit.id, path).await? || self.is_away(&commit.id, parent, path).await? {
+            if self.is_away(&commit.id, parent, path).await? || self.returns_unedited(parent, &commit.id, path).await? {
                 return Ok(false);
             }
         }
         Ok(!commit.parents.is_empty())
+    }
+
+    /// Whether the commit moves the file back to its path, and the move away is the last commit of the other path.
+    async fn returns_unedited(&mut self, parent: &str, commit: &str, path: &str) -> ForgeResult<bool> {
+        let Some(other) = self.other_path(parent, commit, path).await? else { return Ok(false) };
+        let last = self.forge.commits_of_file(self.project, parent, &other, 1).await?;
+        let Some(before) = last.first().and_then(|last| last.parents.first()) else { return Ok(false) };
+        Ok(self.blob(before, path).await?.is_some())
     }
 }

@@ -37,6 +37,12 @@ impl History<'_> {
         Ok(())
     }
 
+    /// The present path of a file, and then its earlier ones.
+    pub(super) fn paths_of<'p>(&'p self, path: &'p str) -> Vec<&'p str> {
+        let earlier = self.moves.get(path).into_iter().flatten().rev().map(|moved| moved.from.as_str());
+        std::iter::once(path).chain(earlier).collect()
+    }
+
     /// The commit and the path that have the file as it was at this commit. Between the two commits of a move, no path has it.
     pub(super) fn locate(&self, commit: &str, path: &str) -> (String, String) {
         if let Some(found) = self.removed.get(&(commit.to_owned(), path.to_owned())) {
@@ -93,7 +99,12 @@ impl History<'_> {
     ///
     /// If the reader of the branch gets a move away and back at once, it sees no difference, and stores no move.
     pub(super) async fn is_away(&mut self, older: &str, newer: &str, path: &str) -> ForgeResult<bool> {
-        let (None, Some(returned)) = (self.blob(older, path).await?, self.blob(newer, path).await?) else { return Ok(false) };
+        Ok(self.other_path(older, newer, path).await?.is_some())
+    }
+
+    /// The path of the file at `older`, if it [is away](Self::is_away).
+    pub(super) async fn other_path(&mut self, older: &str, newer: &str, path: &str) -> ForgeResult<Option<String>> {
+        let (None, Some(returned)) = (self.blob(older, path).await?, self.blob(newer, path).await?) else { return Ok(None) };
 
         let commits = (older.to_owned(), newer.to_owned());
         if !self.deleted.contains_key(&commits) {
@@ -103,8 +114,8 @@ impl History<'_> {
                 files => files?,
             };
             let gone = files.into_iter().filter(|file| file.after.is_none());
-            self.deleted.insert(commits.clone(), gone.filter_map(|file| file.before).collect());
+            self.deleted.insert(commits.clone(), gone.filter_map(|file| Some((file.before?, file.path))).collect());
         }
-        Ok(self.deleted[&commits].contains(&returned))
+        Ok(self.deleted[&commits].get(&returned).cloned())
     }
 }

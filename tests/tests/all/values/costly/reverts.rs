@@ -1,5 +1,6 @@
 //! A value that went away and came back has changed, so a change that was sent before does not replace it.
 
+use local::gitlab::Fault;
 use model::ids::OperationId;
 use muster_tests::journey::Journey;
 use pipeline::branch::follow_all;
@@ -69,6 +70,26 @@ async fn two_commits_that_cancel_each_other_reject_only_a_change_of_their_key() 
     assert_ends(&journey, &tag, "REJECTED changed_by_others").await;
     assert_ends(&journey, &replicas, "MERGED").await;
     assert_eq!(file(&journey, SHOP), text("v40", "two"));
+}
+
+#[tokio::test]
+async fn a_revert_counts_also_behind_many_commits() {
+    for lists_files in [true, false] {
+        let journey = shop().await;
+        let tag = sent(&journey, job(41, &[("tag", "v41")])).await;
+        let replicas = sent(&journey, job(1, &[("replicas", "two")])).await;
+        by_hand(&journey, "main", &text("hotfix", "one")).await;
+        let revert = by_hand(&journey, "main", &text("v40", "one")).await;
+        for number in 0..14 {
+            push(&journey, &[("notes.txt", &number.to_string())]).await;
+        }
+        if !lists_files {
+            journey.forge.inject(Fault::broken("GET", "shop.yaml&per_page=100").times(1_000));
+        }
+
+        assert_ends(&journey, &tag, &format!("REJECTED changed_by_others: commit {revert} by dora")).await;
+        assert_ends(&journey, &replicas, "MERGED").await;
+    }
 }
 
 #[tokio::test]
