@@ -4347,18 +4347,25 @@
   killers: [e2e::red_target::a_repair_passes_the_requests_that_wait_for_the_branch]
 
 - id: R-since-each-commit
-  what: "the newest commits of others are compared one by one"
+  what: "if the list of a file fails, each commit of others is compared"
   file: crates/pipeline/src/history/line.rs
-  text: "number < SINGLE_COMMITS_MAX"
-  replacement: "false"
-  killers: [values::costly::reverts::two_commits_that_cancel_each_other_reject_only_a_change_of_their_key]
+  text: ".is_none_or(|changing|"
+  replacement: ".is_some_and(|changing|"
+  killers: [values::costly::reverts::a_revert_counts_also_behind_many_commits]
 
-- id: R-since-recorded
-  what: "an older commit is compared if the history of values has it"
+- id: R-since-of-file
+  what: "of many commits, those of the file are compared"
   file: crates/pipeline/src/history/line.rs
-  text: "known.contains(&line[position])"
-  replacement: "false"
-  killers: [values::costly::reverts::a_waiting_build_does_not_replace_a_revert]
+  text: "of_file.extend(listed);"
+  replacement: "of_file.extend(listed.into_iter().take(0));"
+  killers: [values::costly::reverts::a_revert_counts_also_behind_many_commits]
+
+- id: R-since-disarm
+  what: "a batch that may not fit loses its auto-merge"
+  file: crates/pipeline/src/settlement/waiting.rs
+  text: "(must_not_merge ||"
+  replacement: "(must_not_merge && facts.iid == 0 ||"
+  killers: [scenarios::costly::open_batches::a_push_cancels_the_auto_merge_while_the_forge_lists_no_commits]
 
 - id: R-since-outdated
   what: "a batch that no longer fits the branch is made again"

@@ -48,7 +48,7 @@ pub use heads::note_heads;
 pub(crate) use members::{Followed, follow_members};
 pub use moved::Moved;
 use next::{Goal, OwnFiles};
-pub use read::Occasion;
+pub use read::{Occasion, may_last};
 pub use reader::{Reader, tell_unread};
 pub use stored::{partitions_of, places_of, position};
 use values::first::Inventory;

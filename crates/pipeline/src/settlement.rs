@@ -87,10 +87,11 @@ pub fn settle(relay: &Relay, id: BatchId, patience: Duration, deadline: Instant)
             }
             let observed = observe(&*relay.forge, &batch).await;
             let decided = decide_fully(relay, &batch, &observed).await?;
+            let must_not_merge = decided.must_not_merge;
             let flipped = match act(relay, &batch, &observed, decided).await? {
                 Step::Ended(progress) => return Ok(progress),
                 Step::Wait(step) => {
-                    let done = wait(relay, &batch, &observed, step, patience, deadline).await?;
+                    let done = wait(relay, &batch, &observed, step, must_not_merge, patience, deadline).await?;
                     if done.delivered > 0 && may_be_decided(relay, &batch).await? {
                         continue;
                     }

@@ -3,11 +3,11 @@
 use std::time::Instant;
 
 use model::ids::PartitionKey;
-use pipeline::branch::{Occasion, Reader, followed, tell_unread};
+use pipeline::branch::{Occasion, Reader, followed, may_last, tell_unread};
 use pipeline::forge::ProjectRef;
 use pipeline::relay::{EffectError, Relay};
 use pipeline::rules_file::{self, Refreshed};
-use pipeline::settlement::start::outdated;
+use pipeline::settlement::start::{open_batches, outdated};
 use shared::StoreError;
 use shared::read::sweep::rules_files::rules_files;
 
@@ -34,9 +34,15 @@ pub(crate) async fn after_admission(relay: &Relay, partition: &PartitionKey) -> 
 }
 
 async fn act_on_push(relay: &Relay, project: &ProjectRef, stop_at: Instant) -> Result<bool, EffectError> {
-    let (mut reader, mut is_done) = read_with_rules(relay, project).await?;
+    // The forge's auto-merge does not wait for the next sweep, nor for a reader that fails.
+    let read = read_with_rules(relay, project).await;
+    if matches!(&read, Err(EffectError::Forge(error)) if may_last(error)) {
+        for batch in open_batches(&relay.store, project).await? {
+            crate::settle_one(relay, batch.id, stop_at).await;
+        }
+    }
+    let (mut reader, mut is_done) = read?;
 
-    // The forge's auto-merge does not wait for the next sweep.
     for batch in outdated(relay, project, reader.head()).await? {
         is_done &= crate::settle_one(relay, batch, stop_at).await;
     }

@@ -119,7 +119,7 @@ pub(super) async fn recent_batches(store: &Store, project: &ProjectRef, read_at:
 }
 
 /// Whether the commits themselves may cause this error, so that it never ends.
-pub(super) fn may_last(error: &ForgeError) -> bool {
+pub fn may_last(error: &ForgeError) -> bool {
     !matches!(error, ForgeError::RateLimited { .. } | ForgeError::Unauthorized { .. } | ForgeError::Busy { .. })
 }
 

@@ -14,6 +14,7 @@ use super::look::{Observed, ask_target, held_at_head, observe, report};
 use super::moved_files::Moves;
 use super::pause;
 use super::{convictions, head, start};
+use crate::branch::may_last;
 use crate::forge::{ForgeError, JobFailure};
 use crate::relay::{EffectError, Relay, project_of};
 
@@ -30,6 +31,8 @@ pub(super) struct Decided {
     pub start_sha: Option<String>,
     /// The code that says why its pipeline has not finished.
     pub unfinished: Option<&'static str>,
+    /// The batch does not fit the head of the target branch, or the forge has failed during the comparison with a new head.
+    pub must_not_merge: bool,
 }
 
 pub(super) async fn decide_fully(relay: &Relay, batch: &Batch, observed: &Observed) -> Result<Decided, StoreError> {
@@ -67,7 +70,7 @@ pub(super) async fn decide_fully(relay: &Relay, batch: &Batch, observed: &Observ
             Next::AskStart if asked.start.is_none() => match start::compare(relay, batch, observed.target_head()).await {
                 // The newer commit may be the merge itself. Only a new look has its facts.
                 Ok(Start::Outdated) if !matches!(observe(&*relay.forge, batch).await.merge_request, MergeRequestState::Opened { .. }) => {
-                    return Ok(unknown(batch));
+                    return Ok(Decided { must_not_merge: true, ..unknown(batch) });
                 }
                 Ok(start) => {
                     asked.start = Some(start);
@@ -77,7 +80,10 @@ pub(super) async fn decide_fully(relay: &Relay, batch: &Batch, observed: &Observ
                         Start::Fits | Start::Removed => None,
                     };
                 }
-                Err(EffectError::Forge(error)) => return Ok(unanswered(&error, batch)),
+                Err(EffectError::Forge(error)) => {
+                    let must_not_merge = may_last(&error) && start::has_new_head(relay, batch).await;
+                    return Ok(Decided { must_not_merge, ..unanswered(&error, batch) });
+                }
                 Err(EffectError::Store(error)) => return Err(error),
             },
             Next::AskDrops if asked.dropped_before.is_none() => {
@@ -129,7 +135,8 @@ pub(super) async fn decide_fully(relay: &Relay, batch: &Batch, observed: &Observ
                     MergeRequestState::Opened { pipeline, .. } => unfinished_cause(&batch.state(), pipeline, asked.jobs),
                     _ => None,
                 };
-                return Ok(Decided { next, merge_sha, missing, moves, said, start_sha, unfinished });
+                let must_not_merge = matches!(asked.start, Some(Start::Outdated | Start::Removed));
+                return Ok(Decided { next, merge_sha, missing, moves, said, start_sha, unfinished, must_not_merge });
             }
         }
     }
@@ -150,5 +157,6 @@ fn unknown(batch: &Batch) -> Decided {
         said: None,
         start_sha: None,
         unfinished: None,
+        must_not_merge: false,
     }
 }

@@ -79,7 +79,16 @@ pub fn outdated<'a>(relay: &'a Relay, project: &'a ProjectRef, head: &'a str) ->
     })
 }
 
-async fn open_batches(store: &Store, project: &ProjectRef) -> Result<Vec<Batch>, StoreError> {
+/// Whether the target branch is known to have a head that the batch was not compared with.
+pub(super) async fn has_new_head(relay: &Relay, batch: &Batch) -> bool {
+    relay.forge.target_head(&project_of(batch)).await.is_ok_and(|head| is_behind(batch, &head))
+}
+
+/// The batches of a branch whose merge requests can merge.
+///
+/// # Errors
+/// The database did not answer.
+pub async fn open_batches(store: &Store, project: &ProjectRef) -> Result<Vec<Batch>, StoreError> {
     let mut open = Vec::new();
     for partition in branch::partitions_of(store, project).await? {
         let Some(active) = corrections::active(store, &partition.key).await? else { continue };

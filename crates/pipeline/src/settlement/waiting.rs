@@ -21,6 +21,7 @@ pub(super) async fn wait(
     batch: &Batch,
     observed: &Observed,
     step: Option<BatchStep>,
+    must_not_merge: bool,
     patience: Duration,
     deadline: Instant,
 ) -> Result<RelayReport, StoreError> {
@@ -43,7 +44,8 @@ pub(super) async fn wait(
         }
     }
     // If this call fails, the next settlement repeats it.
-    if let Some(facts) = observed.facts.as_ref().filter(|facts| batch.may_proceed() && must_disarm(facts, relay.forge.has_auto_merge()))
+    if let Some(facts) = observed.facts.as_ref().filter(|facts| batch.may_proceed() && facts.armed)
+        && (must_not_merge || is_auto_merge_unsafe(facts, relay.forge.has_auto_merge()))
         && let Err(error) = relay.forge.disarm(&project_of(batch), facts.iid).await
     {
         report(&error, batch);
@@ -58,8 +60,8 @@ pub(super) async fn wait(
 }
 
 /// A person has set an auto-merge that would also merge a foreign commit, or the forge could merge against a reviewer.
-fn must_disarm(facts: &MrFacts, has_auto_merge: bool) -> bool {
-    facts.armed && (!has_auto_merge || (facts.has_reviewers && facts.mergeability.awaited().is_some()))
+fn is_auto_merge_unsafe(facts: &MrFacts, has_auto_merge: bool) -> bool {
+    !has_auto_merge || (facts.has_reviewers && facts.mergeability.awaited().is_some())
 }
 
 /// The effect that an open merge request needs, by the state of its batch.

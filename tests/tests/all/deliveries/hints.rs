@@ -15,13 +15,17 @@ use serde_json::{Value, json};
 
 /// Delivers hints to `settle` in one event of the queue; all must be acknowledged.
 pub async fn deliver(journey: &Journey, hints: &[Value]) {
+    assert!(is_acknowledged(journey, hints).await, "{hints:?}");
+}
+
+pub async fn is_acknowledged(journey: &Journey, hints: &[Value]) -> bool {
     let record = |(at, hint): (usize, &Value)| {
         json!({ "messageId": at.to_string(), "receiptHandle": "r", "body": hint.to_string(), "attributes": {}, "messageAttributes": {},
             "eventSource": "aws:sqs" })
     };
     let event = json!({ "Records": hints.iter().enumerate().map(record).collect::<Vec<_>>() });
     let answer = settle::handle(&journey.relay, event, stop_at()).await.expect("an SQS event is answered");
-    assert!(answer.batch_item_failures.is_empty(), "{answer:?}");
+    answer.batch_item_failures.is_empty()
 }
 
 /// A batch whose merge request waits for its pipeline, without other work.

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use local::gitlab::{MrState, PipelinePlan};
+use local::gitlab::{Fault, MrState, PipelinePlan, PipelineStatus};
 use model::ids::{BatchId, OperationId};
 use model::request::Request;
 use muster_tests::journey::Journey;
@@ -39,15 +39,60 @@ async fn assert_made_again(journey: &Journey, batch: BatchId, operation: &Operat
     journey.world.assert_invariants().await;
 }
 
+/// Returns whether `settle` is done with the event.
+async fn deliver_push(journey: &Journey) -> bool {
+    let project: Option<u64> = journey.world.scalar("SELECT project_id FROM merge_partition", ()).await;
+    let hint = json!({ "v": 1, "project_id": project.unwrap_or(1), "kind": "push", "source_branch": "main" });
+    crate::deliveries::hints::is_acknowledged(journey, &[hint]).await
+}
+
+#[tokio::test]
+async fn a_push_cancels_the_auto_merge_while_the_forge_lists_no_commits() {
+    for (away, end) in [(text("hotfix", "one"), "REJECTED changed_by_others"), (text("v40", "two"), "MERGED")] {
+        let journey = shop().await;
+        let (build, _) = opened(&journey, job(41, &[("tag", "v41")])).await;
+        journey.forge.inject(Fault::broken("GET", "/repository/commits?").times(1_000));
+        by_hand(&journey, "main", &away).await;
+        by_hand(&journey, "main", &text("v40", "one")).await;
+        assert!(!deliver_push(&journey).await);
+
+        let open = journey.forge.merge_requests().remove(0);
+        assert_eq!((open.state, open.auto_merge), (MrState::Opened, false));
+        journey.forge.end_pipeline(open.pipeline.expect("a pipeline").id, PipelineStatus::Success);
+        journey.forge.clear_faults();
+        assert_ends(&journey, &build, end).await;
+        assert_eq!(journey.forge.merge_requests()[0].state == MrState::Merged, end == "MERGED");
+    }
+}
+
+#[tokio::test]
+async fn without_a_new_commit_an_error_keeps_the_auto_merge() {
+    let journey = shop().await;
+    let (_, batch) = opened(&journey, job(41, &[("tag", "v41")])).await;
+    journey.forge.inject(Fault::broken("GET", "/repository/branches/main").times(1_000));
+
+    assert_eq!(journey.settle(batch).await, Progress::Waiting);
+    assert!(journey.forge.merge_requests()[0].auto_merge);
+}
+
+#[tokio::test]
+async fn a_push_that_deletes_its_branch_makes_a_batch_again() {
+    let journey = shop().await;
+    let (build, batch) = opened(&journey, job(41, &[("tag", "v41")])).await;
+    let branch = journey.forge.merge_requests().remove(0).source_branch;
+    journey.forge.git(&["branch", "-D", &branch]).expect("a deletion");
+
+    journey.settle_until(batch, Progress::Failed).await;
+    assert_ends(&journey, &build, "MERGED").await;
+}
+
 #[tokio::test]
 async fn a_push_that_moves_the_file_closes_the_merge_request_at_once() {
     let journey = shop().await;
     let (build, _) = opened(&journey, job(41, &[("tag", "v41")])).await;
     let old = text("v40", "one");
     journey.forge.push_as("dora", "main", &[(SHOP, None), ("access/store.yaml", Some(&old))], "Move").await.expect("a push");
-    let project: Option<u64> = journey.world.scalar("SELECT project_id FROM merge_partition", ()).await;
-    let hint = json!({ "v": 1, "project_id": project.unwrap_or(1), "kind": "push", "source_branch": "main" });
-    crate::deliveries::hints::deliver(&journey, &[hint]).await;
+    assert!(deliver_push(&journey).await);
     assert_eq!(journey.forge.merge_requests()[0].state, MrState::Closed);
     assert_ends(&journey, &build, "MERGED").await;
     assert_eq!(file(&journey, "access/store.yaml"), text("v41", "one"));

@@ -62,6 +62,19 @@ async fn only_another_value_or_a_deletion_stops_a_build() {
 }
 
 #[tokio::test]
+async fn a_revert_while_the_file_has_another_name_stops_a_build() {
+    let (journey, build) = waiting_build().await;
+    let first = text("v40", "one");
+    commit(&journey, &[(SHOP, None), (STORE, Some(&first))]).await;
+    commit(&journey, &[(STORE, Some(&text("hotfix", "one")))]).await;
+    commit(&journey, &[(STORE, Some(&first))]).await;
+    commit(&journey, &[(STORE, None), (SHOP, Some(&first))]).await;
+    skip_list(&journey).await;
+
+    assert_ends(&journey, &build, REJECTED).await;
+}
+
+#[tokio::test]
 async fn a_revert_to_the_value_of_the_build_does_not_reject_it() {
     let (journey, build) = waiting_build().await;
     for tag in ["hotfix", "v41"] {
@@ -169,6 +182,7 @@ async fn an_open_batch_does_not_fit_after_a_revert_between_two_reads() {
 
         let fitting: Option<String> = journey.world.scalar("SELECT fits_sha FROM merge_batch WHERE id = ?", (batch,)).await;
         assert_eq!(fitting == Some(head), fits);
+        assert!(fits || !journey.forge.merge_requests()[0].auto_merge);
     }
 }
 
