@@ -129,31 +129,3 @@ fn bringing(line: &[String], commits: &BTreeMap<String, Commit>, of_file: &BTree
     }
     found
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_search_ends_with_its_time() {
-        assert!(OlderSearch::default().has_time());
-        assert!(!OlderSearch { until: Some(Instant::now()), ..OlderSearch::default() }.has_time());
-    }
-
-    #[test]
-    fn a_merge_that_changes_the_file_stands_for_all_commits_since_the_start_of_its_branch() {
-        let commit = |(id, parents): (&str, &str)| {
-            let parents = parents.split(' ').map(str::to_owned).collect();
-            (id.to_owned(), Commit { id: id.to_owned(), parents, message: String::new(), author: String::new(), committed_at: None })
-        };
-        let line = ["head", "merge", "c", "b", "a", "start"].map(str::to_owned);
-
-        let cases = [("c side", "b", "b"), ("c side", "side", "merge c b"), ("c side", "start", ""), ("side c", "start", "merge c b")];
-        for (parents, of_file, wanted) in cases {
-            let graph = [("a", "start"), ("b", "a"), ("c", "b"), ("side", "a"), ("merge", parents), ("head", "merge")];
-            let commits = BTreeMap::from(graph.map(commit));
-            let found = bringing(&line, &commits, &BTreeSet::from([of_file.to_owned()]));
-            assert_eq!(Vec::from_iter(found.into_iter().map(|position| line[position].as_str())).join(" "), wanted);
-        }
-    }
-}

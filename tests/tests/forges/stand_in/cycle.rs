@@ -12,6 +12,7 @@ const MESSAGE: &str = "Merge round 1\n\nMuster-Batch: 0a0b\n";
 #[tokio::test]
 async fn an_armed_merge_request_merges_when_its_pipeline_passes() {
     let forge = Forge::with(PipelinePlan::Hang).await;
+    forge.standin.set_knobs(|knobs| knobs.check_step_ms = 60_000);
     let base = forge.head("main");
     let sha = forge.commit("muster/default/0a0b", "grants/ann.json", "{}\n").await;
     let opened = forge

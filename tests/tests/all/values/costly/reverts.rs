@@ -1,6 +1,6 @@
 //! A value that went away and came back has changed, so a change that was sent before does not replace it.
 
-use local::gitlab::Fault;
+use local::gitlab::{Fault, FaultEffect};
 use model::ids::OperationId;
 use muster_tests::journey::Journey;
 use pipeline::branch::follow_all;
@@ -89,6 +89,30 @@ async fn a_revert_counts_also_behind_many_commits() {
 
         assert_ends(&journey, &tag, &format!("REJECTED changed_by_others: commit {revert} by dora")).await;
         assert_ends(&journey, &replicas, "MERGED").await;
+    }
+}
+
+/// GitHub and Gitea list only the side of a merge that has the merged file. The first story is a `git pull`, the second a merged branch.
+#[tokio::test]
+async fn a_revert_counts_also_if_the_list_of_its_file_omits_it() {
+    for (path, parents) in [("notes.txt", "-p side -p main"), (SHOP, "-p main -p side")] {
+        let journey = shop().await;
+        let side = journey.forge.push_as("ben", "side", &[(path, Some(&text("v40", "two")))], "Work").await.expect("a push");
+        push(&journey, &[("later.txt", "first")]).await;
+        let tag = sent(&journey, job(41, &[("tag", "v41")])).await;
+        by_hand(&journey, "main", &text("hotfix", "one")).await;
+        let revert = by_hand(&journey, "main", &text("v40", "one")).await;
+        let merge = format!("-c user.name=ben -c user.email=ben@example.com commit-tree side^{{tree}} {parents} -m Merge");
+        let merge = journey.forge.git(&Vec::from_iter(merge.split(' '))).expect("a merge");
+        journey.forge.git(&["update-ref", "refs/heads/main", &merge]).expect("a push");
+        for number in 0..14 {
+            push(&journey, &[("later.txt", &number.to_string())]).await;
+        }
+
+        let listed =
+            if path == SHOP { json!([{ "id": side, "parent_ids": [], "message": "Work", "author_name": "ben" }]) } else { json!([]) };
+        journey.forge.inject(Fault::new("GET", "shop.yaml&per_page=100", FaultEffect::json(200, &listed.to_string())).times(1_000));
+        assert_ends(&journey, &tag, &format!("REJECTED changed_by_others: commit {revert} by dora")).await;
     }
 }
 
