@@ -4360,6 +4360,69 @@
   replacement: "of_file.extend(listed.into_iter().take(0));"
   killers: [values::costly::reverts::a_revert_counts_also_behind_many_commits]
 
+- id: R-since-newest
+  what: "the newest commits are compared also if the list of the file omits them"
+  file: crates/pipeline/src/history/line.rs
+  text: "number < SINGLE_COMMITS_MAX"
+  replacement: "number > usize::MAX - SINGLE_COMMITS_MAX"
+  killers: [values::costly::reverts::a_merge_that_discards_a_hotfix_is_a_revert]
+
+- id: R-since-recorded
+  what: "a commit of the history is compared also if the list of the file omits it"
+  file: crates/pipeline/src/history/line.rs
+  text: "self.known.contains(&line[position])"
+  replacement: "false"
+  killers: [values::costly::reverts::a_merge_that_discards_a_hotfix_is_a_revert]
+
+- id: R-since-full-page
+  what: "behind a full page of the file, each commit is compared"
+  file: crates/pipeline/src/history/line.rs
+  text: "listed.len() >= PAGE_MIN"
+  replacement: "listed.len() > usize::MAX - PAGE_MIN"
+  killers: [values::costly::reverts::a_revert_counts_also_behind_a_full_page_of_its_file]
+
+- id: R-since-fork
+  what: "the second merge of a branch has the fork of the first one"
+  file: crates/pipeline/src/past/commits.rs
+  text: "(*id, brought.fork)"
+  replacement: "(*id, position)"
+  killers: [values::costly::reverts::a_revert_counts_also_between_two_merges_of_one_branch]
+
+- id: R-since-goes-on
+  what: "a search goes on after the end of an invocation"
+  file: crates/pipeline/src/forge/timely.rs
+  text: "self.forge.note_interruption();"
+  replacement: ""
+  killers: [values::costly::long_searches::a_search_of_many_commits_goes_on_in_the_next_invocation]
+
+- id: R-since-halved
+  what: "a batch that cannot be checked in time is halved"
+  file: crates/pipeline/src/relay/open.rs
+  text: "attempts > 1 &&"
+  replacement: "attempts > 1_000 &&"
+  killers: [values::costly::long_searches::a_batch_with_too_many_files_for_one_invocation_is_halved_and_blames_nobody]
+
+- id: R-file-simplified
+  what: "on GitHub and Gitea, a new commit of the file needs the list of the branch"
+  file: crates/pipeline/src/history/file_commits.rs
+  text: "!commits.is_empty()"
+  replacement: "false"
+  killers: [contract::github::a_revert_behind_a_merge_and_a_thousand_commits_stays]
+
+- id: R-file-full-page
+  what: "a full page of the file needs the list of the branch"
+  file: crates/pipeline/src/history/file_commits.rs
+  text: "commits.len() >= FILE_COMMITS_MAX"
+  replacement: "commits.len() > FILE_COMMITS_MAX"
+  killers: [sweep::branches::costly::file_commits::a_build_waits_for_the_list_of_the_branch_if_that_of_its_file_fills_a_page]
+
+- id: R-file-unsearched
+  what: "a doubt behind the longest list rejects the change"
+  file: crates/pipeline/src/history.rs
+  text: ">= SEARCHED_COMMITS_MAX"
+  replacement: "== usize::MAX"
+  killers: [github::reverts::a_doubt_behind_more_commits_than_a_search_reads_is_named]
+
 - id: R-since-disarm
   what: "a batch that may not fit loses its auto-merge"
   file: crates/pipeline/src/settlement/waiting.rs

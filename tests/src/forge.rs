@@ -106,6 +106,17 @@ pub fn client(kind: ForgeKind, url: &str, token: &str) -> Arc<dyn Forge> {
     kind.client(options(url, token)).expect("a well-formed address")
 }
 
+/// Moves `main` of a bare repository to the last of `count` commits after `parent`.
+pub fn add_empty_commits(repository: &std::path::Path, parent: &str, count: usize) {
+    let commit = "commit refs/heads/main\ncommitter bot <bot@example.com> now\ndata 0\n";
+    let mut import = std::process::Command::new("git");
+    import.arg("--git-dir").arg(repository).args(["fast-import", "--quiet", "--force", "--date-format=now"]);
+    let mut import = import.stdin(std::process::Stdio::piped()).spawn().expect("git starts");
+    let input = format!("{commit}from {parent}\n{}", commit.repeat(count - 1));
+    std::io::Write::write_all(&mut import.stdin.take().expect("a pipe"), input.as_bytes()).expect("git reads");
+    assert!(import.wait().expect("git ends").success());
+}
+
 pub fn create(path: &str, content: &str) -> FileAction {
     FileAction::Create { path: path.to_owned(), content: content.to_owned() }
 }

@@ -16,7 +16,7 @@ pub const SENTENCES: &[(&str, &str)] = &[
     // The batch fails, and its requests wait again.
     ("branch_deleted", "the branch of the batch was deleted before the merge"),
     ("closed_by_us", "Muster's own user closed the batch on the forge"),
-    ("commit_too_slow", "the forge took too long to make the commit"),
+    ("commit_too_slow", "the forge took too long to give the files or to make the commit"),
     ("conflict", "the batch conflicts with a newer commit on the target branch"),
     ("dropped_from_train", "the pipeline of the merge train failed, and the forge removed the batch from the train"),
     ("failed_alone", "a job failed for this request alone, maybe by chance, so Muster tries it again"),

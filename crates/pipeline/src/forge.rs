@@ -141,6 +141,8 @@ pub struct Features {
     pub has_hourly_budget: bool,
     /// Most files of one call of [`Forge::read_many`].
     pub files_a_call: usize,
+    /// If a merge has a file as one parent has it, [`Forge::commits_of_file`] omits the commits of the other parent.
+    pub simplifies_history: bool,
 }
 
 /// Whether work that can wait may call the forge now.
@@ -184,6 +186,9 @@ pub trait Forge: Send + Sync {
 
     /// Applies a hold that another process found.
     fn heed(&self, condition: &ForgeCondition);
+
+    /// The time of an invocation has ended during its calls, so its work will begin again.
+    fn note_interruption(&self) {}
 
     /// Commit id of the target branch's head.
     async fn target_head(&self, project: &ProjectRef) -> ForgeResult<String>;
@@ -243,8 +248,13 @@ pub trait Forge: Send + Sync {
     /// Whether the history of the target branch contains `commit`. A force-push can remove it. One or two calls.
     async fn is_on_target(&self, project: &ProjectRef, commit: &str) -> ForgeResult<bool>;
 
-    /// The newest commits of `head` that `start` does not contain, without diffs; up to about [`LISTED_COMMITS_MAX`].
-    async fn commits_between(&self, project: &ProjectRef, start: &str, head: &str) -> ForgeResult<Vec<Commit>>;
+    /// The newest commits of `head` that `start` does not contain, without diffs. A list of `most` or more may lack older ones.
+    async fn newest_commits(&self, project: &ProjectRef, start: &str, head: &str, most: usize) -> ForgeResult<Vec<Commit>>;
+
+    /// As [`newest_commits`](Self::newest_commits), up to [`LISTED_COMMITS_MAX`].
+    async fn commits_between(&self, project: &ProjectRef, start: &str, head: &str) -> ForgeResult<Vec<Commit>> {
+        self.newest_commits(project, start, head, LISTED_COMMITS_MAX).await
+    }
 
     /// All files that differ between two commits, by path. Neither must contain the other. A moved file is listed under both paths.
     /// Up to three calls for a few files. [`ForgeError::NotFound`]: the forge has lost one of the commits.

@@ -23,7 +23,7 @@ use shared::read::values::current;
 use shared::store::Store;
 
 use self::batches::MergedBatch;
-use self::line::{Compare, OlderSearch};
+use self::file_commits::OfFile;
 use crate::forge::trailer::carries;
 use crate::forge::{Commit, Forge, ForgeError, ForgeResult, ProjectRef};
 use crate::past::{Commits, Contents};
@@ -37,7 +37,12 @@ pub enum Changer {
     },
     /// The branch was rewritten, or has more new commits than Muster reads.
     Unknown,
+    /// The file has new commits, and one that has changed the places may be among more than [`SEARCHED_COMMITS_MAX`] new commits.
+    Unsearched,
 }
+
+/// If the commits of a file leave a doubt, so many commits of the branch are listed. That must fit into one invocation.
+pub const SEARCHED_COMMITS_MAX: usize = 3_000;
 
 /// The value at the place of each edit of a file.
 type Entries = Vec<Result<Option<Value>, Refusal>>;
@@ -70,6 +75,8 @@ pub struct History<'h> {
     /// The commits that follow those in `starts`.
     commits: BTreeMap<String, Commit>,
     starts: BTreeSet<String>,
+    /// The starts of long lists, each with the length of its list.
+    long_lists: BTreeMap<String, usize>,
     contents: Contents<'h>,
     /// By path and blob id. So a text is parsed once for all changes.
     entries: BTreeMap<(String, String), Entries>,
@@ -79,7 +86,10 @@ pub struct History<'h> {
     on_target: BTreeMap<String, bool>,
     /// By a commit and the present path of a file: the later commits of that file.
     file_commits: BTreeMap<(String, String), Vec<Commit>>,
-    older: OlderSearch,
+    /// By a path: the ids of its newest commits.
+    newest_of_path: BTreeMap<String, Vec<String>>,
+    /// The forge has failed to list a path. That can take long in a large repository, so no other path is tried.
+    has_failed_path: bool,
     /// By the present path of a file: its moves, the oldest first.
     moves: BTreeMap<String, Vec<FileMove>>,
     /// By a commit that a force-push has removed, and the present path of a file: the commit and the path that have it.
@@ -121,11 +131,13 @@ impl<'h> History<'h> {
             unread: Vec::new(),
             commits: BTreeMap::new(),
             starts: BTreeSet::new(),
+            long_lists: BTreeMap::new(),
             contents: Contents::new(&*relay.forge, project),
             entries: BTreeMap::new(),
             lines: BTreeMap::new(),
             on_target: BTreeMap::new(),
-            older: OlderSearch::default(),
+            newest_of_path: BTreeMap::new(),
+            has_failed_path: false,
             file_commits: BTreeMap::new(),
             moves: BTreeMap::new(),
             removed: BTreeMap::new(),
@@ -223,10 +235,25 @@ impl<'h> History<'h> {
                 Err(ForgeError::NotFound { .. }) => Vec::new(),
                 listed => listed?,
             };
-            self.commits.extend(listed.into_iter().map(|commit| (commit.id.clone(), commit)));
-            self.look_below_heads();
+            self.add(listed);
         }
         Ok(&self.commits)
+    }
+
+    /// Lists more commits than [`Self::list`], and does not go on without them. Returns whether the list may still lack some.
+    async fn list_long(&mut self, since: &str) -> ForgeResult<bool> {
+        if !self.long_lists.contains_key(since) {
+            let listed = self.forge.newest_commits(self.project, since, self.head, SEARCHED_COMMITS_MAX).await?;
+            self.long_lists.insert(since.to_owned(), listed.len());
+            self.add(listed);
+            self.lines.retain(|_, line| line.is_some());
+        }
+        Ok(self.long_lists[since] >= SEARCHED_COMMITS_MAX)
+    }
+
+    fn add(&mut self, listed: Vec<Commit>) {
+        self.commits.extend(listed.into_iter().map(|commit| (commit.id.clone(), commit)));
+        self.look_below_heads();
     }
 
     /// Whether [`Self::changer`] may have missed a commit after `since`, because the forge has not listed those of the branch.
@@ -242,25 +269,38 @@ impl<'h> History<'h> {
             return Ok(None);
         }
         self.list(since).await?;
-        let line = self.lines.entry(since.to_owned()).or_insert_with(|| {
-            let line = Commits::of(self.commits.values()).former_heads(&self.known, self.head, since)?;
-            Some(line.into_iter().map(str::to_owned).collect())
-        });
-        let Some(line) = line.clone() else {
-            self.find_in_removed(since, path).await?;
-            if self.has_changed(since, path, change).await? && !self.is_changed_by_batches(since, path, change).await? {
-                return self.changer_between(since, self.head, path, change).await;
-            }
-            if let Some(changer) = self.changer_of_file(since, path, change).await? {
-                return Ok(Some(changer));
-            }
-            return Ok(self.has_unread_change(since, path, change).await?.then_some(Changer::Unknown));
-        };
+        match self.line_to(since) {
+            Some(line) => self.changer_in_line(&line, since, path, change).await,
+            None => self.changer_without_line(since, path, change).await,
+        }
+    }
+
+    async fn changer_without_line(&mut self, since: &str, path: &str, change: &Change) -> ForgeResult<Option<Changer>> {
+        self.find_in_removed(since, path).await?;
+        if self.has_changed(since, path, change).await? && !self.is_changed_by_batches(since, path, change).await? {
+            return self.changer_between(since, self.head, path, change).await;
+        }
+        let of_file = self.changer_of_file(since, path, change).await?;
+        if let OfFile::Changed(changer) = of_file {
+            return Ok(Some(changer));
+        }
+        if self.has_unread_change(since, path, change).await? {
+            return Ok(Some(Changer::Unknown));
+        }
+        if matches!(of_file, OfFile::Unchanged) {
+            return Ok(None);
+        }
+
+        let is_cut = self.list_long(since).await?;
+        match self.line_to(since) {
+            Some(line) => self.changer_in_line(&line, since, path, change).await,
+            None => Ok(is_cut.then_some(Changer::Unsearched)),
+        }
+    }
+
+    async fn changer_in_line(&mut self, line: &[String], since: &str, path: &str, change: &Change) -> ForgeResult<Option<Changer>> {
         let mut newer = 0;
-        for (older, compare) in self.compared(&line, path).await? {
-            if compare == Compare::IfInTime && !self.older.has_time() {
-                continue;
-            }
+        for older in self.compared(line, path).await? {
             let is_all_ours = line[newer..older].iter().all(|id| self.ours.contains(id));
             if !is_all_ours && self.blob(&line[older], path).await? != self.blob(&line[newer], path).await? {
                 let before = self.values(&line[older], path, change).await?;

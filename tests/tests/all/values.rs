@@ -15,6 +15,7 @@ mod texts;
 
 pub mod costly {
     pub mod incidents;
+    mod long_searches;
     mod parts;
     mod returning;
     mod reverts;

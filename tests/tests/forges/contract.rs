@@ -7,6 +7,7 @@ mod gitea_only;
 mod jobs;
 mod queues;
 mod required_checks;
+pub mod reverts;
 mod reviewers;
 mod waiting;
 
@@ -33,6 +34,7 @@ use required_checks::{
     a_partition_never_weakens_what_the_forge_requires, a_partition_without_checks_merges_at_the_first_order,
     the_checks_that_a_partition_names_must_pass,
 };
+use reverts::a_revert_behind_a_merge_and_a_thousand_commits_stays;
 use reviewers::{
     a_bot_may_add_generated_paths_and_no_other_file, a_hotfix_in_the_new_base_stays, a_newer_value_replaces_an_older_one_before_the_review,
     a_withdrawn_request_leaves_the_merge_request_and_one_comment_says_so, an_approved_batch_keeps_its_merge_request_when_it_is_outdated,
@@ -88,6 +90,7 @@ on_every_forge! {
     a_conflict_is_reported,
     a_branch_in_the_way_is_named_and_a_tag_stops_nothing,
     a_hotfix_rejects_a_waiting_change_with_its_commit_and_author,
+    a_revert_behind_a_merge_and_a_thousand_commits_stays,
     a_force_push_removes_a_commit_from_the_target,
     the_targets_own_pipelines_give_its_health,
     each_check_of_a_commit_on_the_target_has_its_newest_result,

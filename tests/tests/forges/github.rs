@@ -8,6 +8,7 @@ mod lag;
 mod merging;
 mod preflight;
 mod repositories;
+mod reverts;
 mod trial;
 mod webhooks;
 

@@ -9,8 +9,7 @@ use sha1::Digest as _;
 pub(super) use super::Commit;
 use super::trailer::carries;
 use super::{
-    Carried, CommitAnswer, CommitPlan, Containment, ExistingFile, FileAction, FileContent, ForgeError, ForgeResult, Kind,
-    LISTED_COMMITS_MAX, PathQuery,
+    Carried, CommitAnswer, CommitPlan, Containment, ExistingFile, FileAction, FileContent, ForgeError, ForgeResult, Kind, PathQuery,
 };
 
 /// Commits of the target branch that are searched for our trailer.
@@ -63,10 +62,15 @@ pub(super) async fn target_contains(git: &impl Git, carried: &Carried) -> ForgeR
 }
 
 /// Continues a list from its first page.
-pub(super) async fn newest_commits(git: &impl Git, start: &str, first: (Vec<Commit>, Option<String>)) -> ForgeResult<Vec<Commit>> {
+pub(super) async fn newest_commits(
+    git: &impl Git,
+    start: &str,
+    first: (Vec<Commit>, Option<String>),
+    most: usize,
+) -> ForgeResult<Vec<Commit>> {
     let (mut all, mut page) = first;
     while let Some(query) = page
-        && all.len() < LISTED_COMMITS_MAX
+        && all.len() < most
     {
         let (more, next) = git.commits_since(start, Some(&query)).await?;
         page = if more.is_empty() { None } else { next };

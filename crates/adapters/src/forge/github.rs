@@ -109,6 +109,7 @@ impl Forge for GitHub {
             description_bytes_max: 58_000,
             has_hourly_budget: true,
             files_a_call: files::CHUNK_FILES,
+            simplifies_history: true,
         }
     }
 
@@ -229,8 +230,8 @@ impl Forge for GitHub {
         git::target_contains(&self.repository(project).await?, carried).await
     }
 
-    async fn commits_between(&self, project: &ProjectRef, start: &str, head: &str) -> ForgeResult<Vec<git::Commit>> {
-        self.recent_repository(project).await?.range(start, head, super::LISTED_COMMITS_MAX).await
+    async fn newest_commits(&self, project: &ProjectRef, start: &str, head: &str, most: usize) -> ForgeResult<Vec<git::Commit>> {
+        self.recent_repository(project).await?.range(start, head, most).await
     }
 
     async fn changed_files(&self, project: &ProjectRef, before: &str, after: &str) -> ForgeResult<Vec<FileDifference>> {

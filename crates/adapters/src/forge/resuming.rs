@@ -1,6 +1,6 @@
-//! A forge that does not repeat the reads of commits while it meets a rate limit.
+//! A forge that does not repeat the reads of commits after a rate limit or the end of an invocation has interrupted its calls.
 //!
-//! Work that meets the limit begins again later. If it needs more calls than a minute allows, it would otherwise never end.
+//! Interrupted work begins again later. If it needs more calls than a minute allows, it would otherwise never end.
 
 use std::any::Any;
 use std::collections::BTreeMap;
@@ -15,6 +15,9 @@ use super::kept::Kept;
 
 /// Longer than the longest wait after a refused call.
 const KEEPS_FOR: Duration = Duration::from_secs(900);
+/// Enough for the ids and the text of one file in each commit of a long list.
+const ANSWERS_MAX: usize = 8_000;
+const BYTES_MAX: usize = 32 * 1024 * 1024;
 
 trait Answer: Any + Clone + Debug + Send + Sync {
     fn is_empty(&self) -> bool;
@@ -40,19 +43,23 @@ impl Answer for FileContent {
 
 pub(super) struct Resuming {
     forge: Box<dyn Forge>,
-    refused_at: Mutex<Option<Instant>>,
-    answers: Kept<Arc<dyn Any + Send + Sync>>,
+    interrupted_at: Mutex<Option<Instant>>,
+    answers: Kept<Arc<dyn Any + Send + Sync>, ANSWERS_MAX, BYTES_MAX>,
 }
 
 impl Resuming {
     pub fn new(forge: Box<dyn Forge>) -> Self {
-        Self { forge, refused_at: Mutex::default(), answers: Kept::default() }
+        Self { forge, interrupted_at: Mutex::default(), answers: Kept::default() }
+    }
+
+    fn interrupted(&self) {
+        *self.interrupted_at.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
     }
 
     async fn call<T>(&self, call: BoxFuture<'_, ForgeResult<T>>) -> ForgeResult<T> {
         let answer = call.await;
         if let Err(ForgeError::RateLimited { .. }) = answer {
-            *self.refused_at.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
+            self.interrupted();
         }
         answer
     }
@@ -64,8 +71,8 @@ impl Resuming {
         arguments: &(dyn Debug + Sync),
         call: BoxFuture<'_, ForgeResult<T>>,
     ) -> ForgeResult<T> {
-        let is_limited = self.refused_at.lock().unwrap_or_else(PoisonError::into_inner).is_some_and(|at| at.elapsed() < KEEPS_FOR);
-        if !is_limited || !commits.iter().all(|commit| is_commit_id(commit)) {
+        let is_resuming = self.interrupted_at.lock().unwrap_or_else(PoisonError::into_inner).is_some_and(|at| at.elapsed() < KEEPS_FOR);
+        if !is_resuming || !commits.iter().all(|commit| is_commit_id(commit)) {
             return self.call(call).await;
         }
 
@@ -108,7 +115,7 @@ mod tests {
                 assert!(refused.is_err());
             }
             let read =
-                async |answer: Vec<u8>| forge.read_commits("commits_between", &[commit], &commit, Box::pin(async { Ok(answer) })).await;
+                async |answer: Vec<u8>| forge.read_commits("newest_commits", &[commit], &commit, Box::pin(async { Ok(answer) })).await;
 
             assert_eq!(read(first.clone()).await, Ok(first.clone()));
             assert_eq!(read(vec![2]).await, Ok(if is_kept { first } else { vec![2] }));
@@ -122,7 +129,7 @@ mod tests {
         let refused: ForgeResult<()> = forge.call(Box::pin(async { Err(ForgeError::RateLimited { retry_after_s: 1 }) })).await;
         assert!(refused.is_err());
 
-        for (method, second) in [("commits_of_file", vec![]), ("commits_between", vec![2])] {
+        for (method, second) in [("commits_of_file", vec![]), ("newest_commits", vec![2])] {
             let read = async |answer: Vec<u8>| forge.read_commits(method, &[&id], &id, Box::pin(async { Ok(answer) })).await;
             assert_eq!(read(vec![]).await, Ok(vec![]));
             assert_eq!(read(vec![2]).await, Ok(second), "{method}");

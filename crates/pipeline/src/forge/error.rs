@@ -36,6 +36,8 @@ pub enum Symptom {
     Status(u16),
     /// The HTTP client's time limit for one call has passed.
     Timeout,
+    /// The time of the invocation has ended.
+    OutOfTime,
     Other,
 }
 

@@ -22,8 +22,15 @@ impl Timely {
         Self { forge, until }
     }
 
+    fn interrupted(&self) {
+        self.forge.note_interruption();
+    }
+
     async fn call<T>(&self, call: BoxFuture<'_, ForgeResult<T>>) -> ForgeResult<T> {
-        let late = || ForgeError::unreachable("there was no answer before the function's time limit".into());
+        let late = || {
+            self.interrupted();
+            ForgeError::Unreachable { symptom: Symptom::OutOfTime, detail: "there was no answer before the function's time limit".into() }
+        };
         if Instant::now() >= self.until {
             return Err(late());
         }

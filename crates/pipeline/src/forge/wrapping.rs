@@ -3,7 +3,7 @@
 /// Implements [`Forge`](super::Forge) for a type that passes each method on to its field `forge`.
 ///
 /// Each call goes through the type's method `call`. If its answer depends only on some commits, it goes through `read_commits` instead,
-/// which also gets the name of the method, these commits and all arguments.
+/// which also gets the name of the method, these commits and all arguments. `note_interruption` calls its method `interrupted`.
 #[macro_export]
 macro_rules! wrap_forge {
     ($wrapper:ty) => {
@@ -14,7 +14,7 @@ macro_rules! wrap_forge {
                 [commit] list_folder(project: &ProjectRef, commit: &str, folder: &str, depth: Depth) -> Vec<FolderEntry>;
                 [commit] read_file(project: &ProjectRef, commit: &str, path: &str, blob_id: &str) -> FileContent;
                 [commit] read_many(project: &ProjectRef, commit: &str, files: &[(String, String)]) -> Vec<String>;
-                [start, head] commits_between(project: &ProjectRef, start: &str, head: &str) -> Vec<Commit>;
+                [start, head] newest_commits(project: &ProjectRef, start: &str, head: &str, most: usize) -> Vec<Commit>;
                 [head] commits_of_file(project: &ProjectRef, head: &str, path: &str, most: usize) -> Vec<Commit>;
                 [before, after] changed_files(project: &ProjectRef, before: &str, after: &str) -> Vec<FileDifference>;
             },
@@ -76,6 +76,10 @@ macro_rules! wrap_forge {
 
             fn heed(&self, condition: &ForgeCondition) {
                 self.forge.heed(condition);
+            }
+
+            fn note_interruption(&self) {
+                self.interrupted();
             }
 
             $(async fn $read(&self, $($input: $input_kind),*) -> ForgeResult<$content> {

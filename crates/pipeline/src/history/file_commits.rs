@@ -1,30 +1,39 @@
 //! If the forge does not list the commits of the branch, those of one file still show a value that came and went.
-//!
-//! They can lack a commit, because Git omits the side of a merge that has left no change. So the callers also ask the history of values.
 
 use model::request::Change;
 
 use super::{Changer, History};
 use crate::forge::trailer::carries;
 use crate::forge::{Commit, ForgeResult};
-use crate::past::new_commits_of_file;
+use crate::past::{FILE_COMMITS_MAX, new_commits_of_file};
+
+/// What the commits of a file say about the places of a change.
+pub(super) enum OfFile {
+    Changed(Changer),
+    Unchanged,
+    /// No listed commit has changed them, but the list may lack one. Only the commits of the branch can decide.
+    Doubtful,
+}
 
 impl History<'_> {
     /// The newest commit of others after `since` that has changed the places of the change in this file.
     ///
     /// If the forge does not list these commits either, the caller gets its error and waits.
-    pub(super) async fn changer_of_file(&mut self, since: &str, path: &str, change: &Change) -> ForgeResult<Option<Changer>> {
+    pub(super) async fn changer_of_file(&mut self, since: &str, path: &str, change: &Change) -> ForgeResult<OfFile> {
         // After a rebase, old commits look like new ones.
         if !self.is_on_target(since).await? || self.has_values(path, change).await? {
-            return Ok(None);
+            return Ok(OfFile::Unchanged);
         }
 
-        for commit in self.commits_of_file(since, path).await? {
+        let commits = self.commits_of_file(since, path).await?;
+        // Each listed commit may have come with a merge that hides others.
+        let may_lack = if self.forge.features().simplifies_history { !commits.is_empty() } else { commits.len() >= FILE_COMMITS_MAX };
+        for commit in commits {
             if !self.is_of_batch(&commit) && self.has_changed_in(&commit, path, change).await? {
-                return Ok(Some(Changer::Commit { id: commit.id, author: commit.author, committed_at: commit.committed_at }));
+                return Ok(OfFile::Changed(Changer::Commit { id: commit.id, author: commit.author, committed_at: commit.committed_at }));
             }
         }
-        Ok(None)
+        Ok(if may_lack { OfFile::Doubtful } else { OfFile::Unchanged })
     }
 
     async fn commits_of_file(&mut self, since: &str, path: &str) -> ForgeResult<Vec<Commit>> {

@@ -1,69 +1,40 @@
 //! Chooses the commits of a target branch whose files Muster compares.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::time::{Duration, Instant};
+use std::collections::BTreeSet;
 
 use super::History;
-use crate::forge::{Commit, ForgeError, ForgeResult};
-use crate::past::FILE_COMMITS_MAX;
+use crate::forge::{ForgeError, ForgeResult};
+use crate::past::{Commits, FILE_COMMITS_MAX};
 
-/// So many of the newest commits of others are compared in any case. Each costs a call or more.
+/// So many of the newest commits of others are compared in any case. The list of a file omits a merge that has discarded a change.
 const SINGLE_COMMITS_MAX: usize = 10;
-/// For the older commits of all files. A round must end within its function's time, and begins again if it does not.
-const SEARCH_TIME: Duration = Duration::from_secs(15);
 /// Each forge gives at least so many commits of a path in one call. A shorter list is complete.
 const PAGE_MIN: usize = 30;
 
-/// The search among the commits that are older than the newest ten.
-#[derive(Default)]
-pub(super) struct OlderSearch {
-    until: Option<Instant>,
-    is_cut: bool,
-    /// By a path: the ids of its newest commits.
-    lists: BTreeMap<String, Vec<String>>,
-    /// The forge has failed to list a path. That can take long in a large repository, so no other path is tried.
-    has_failed_list: bool,
-}
-
-impl OlderSearch {
-    /// The first call starts the time.
-    fn end(&mut self) -> Instant {
-        *self.until.get_or_insert_with(|| Instant::now() + SEARCH_TIME)
-    }
-
-    pub fn has_time(&mut self) -> bool {
-        if !self.is_cut && Instant::now() >= self.end() {
-            self.is_cut = true;
-            tracing::warn!(event = "older_commits_not_compared", seconds = SEARCH_TIME.as_secs());
-        }
-        !self.is_cut
-    }
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Compare {
-    Always,
-    IfInTime,
-}
-
 impl History<'_> {
+    /// The commits from the head back to `since`. `None`: the listed commits do not lead there.
+    pub(super) fn line_to(&mut self, since: &str) -> Option<Vec<String>> {
+        let line = self.lines.entry(since.to_owned()).or_insert_with(|| {
+            let line = Commits::of(self.commits.values()).former_heads(&self.known, self.head, since)?;
+            Some(line.into_iter().map(str::to_owned).collect())
+        });
+        line.clone()
+    }
+
     /// The positions in the line that are compared, after the head: its end, and both sides of some commits of others. These are the
     /// newest ones, those that the history of values has, and those that may have changed the file.
-    pub(super) async fn compared(&mut self, line: &[String], path: &str) -> ForgeResult<BTreeMap<usize, Compare>> {
+    pub(super) async fn compared(&mut self, line: &[String], path: &str) -> ForgeResult<BTreeSet<usize>> {
         let end = line.len() - 1;
         let of_others: Vec<usize> = (0..end).filter(|position| !self.ours.contains(&line[*position])).collect();
         // The list of a file costs a call too, so it helps only if there are more commits than files.
         let are_many = of_others.len() > SINGLE_COMMITS_MAX + self.edits.len();
         let changing = if are_many { self.changing_positions(line, path).await? } else { None };
 
-        let mut positions = BTreeMap::from([(end, Compare::Always)]);
+        let mut positions = BTreeSet::from([end]);
         for (number, position) in of_others.into_iter().enumerate() {
-            for side in [position, position + 1] {
-                if number < SINGLE_COMMITS_MAX || self.known.contains(&line[position]) {
-                    positions.insert(side, Compare::Always);
-                } else if changing.as_ref().is_none_or(|changing| changing.contains(&position)) {
-                    positions.entry(side).or_insert(Compare::IfInTime);
-                }
+            let may_change = changing.as_ref().is_none_or(|changing| changing.contains(&position));
+            if may_change || number < SINGLE_COMMITS_MAX || self.known.contains(&line[position]) {
+                positions.extend([position, position + 1]);
             }
         }
         positions.remove(&0);
@@ -81,50 +52,34 @@ impl History<'_> {
             }
             of_file.extend(listed);
         }
-        Ok(Some(bringing(line, &self.commits, &of_file)))
+        Ok(Some(bringing(line, &Commits::of(self.commits.values()), &of_file)))
     }
 
-    /// `None`: the forge does not list them, or not in time.
+    /// `None`: the forge does not list them.
     async fn newest_commits_of(&mut self, path: &str) -> ForgeResult<Option<Vec<String>>> {
-        let search = &mut self.older;
-        if !search.lists.contains_key(path) && !search.has_failed_list && search.has_time() {
-            let call = self.forge.commits_of_file(self.project, self.head, path, FILE_COMMITS_MAX);
-            match tokio::time::timeout_at(search.end().into(), call).await {
-                Ok(Ok(listed)) => drop(search.lists.insert(path.to_owned(), listed.into_iter().map(|commit| commit.id).collect())),
-                Ok(Err(ForgeError::Unreachable { .. } | ForgeError::Unexpected { .. })) | Err(_) => search.has_failed_list = true,
-                Ok(Err(error)) => return Err(error),
+        if !self.newest_of_path.contains_key(path) && !self.has_failed_path {
+            match self.forge.commits_of_file(self.project, self.head, path, FILE_COMMITS_MAX).await {
+                Ok(listed) => drop(self.newest_of_path.insert(path.to_owned(), listed.into_iter().map(|commit| commit.id).collect())),
+                Err(ForgeError::Unreachable { .. } | ForgeError::Unexpected { .. }) => self.has_failed_path = true,
+                Err(error) => return Err(error),
             }
         }
-        Ok(search.lists.get(path).cloned())
+        Ok(self.newest_of_path.get(path).cloned())
     }
 }
 
 /// The positions of the commits that bring one of `of_file` to the line.
 ///
 /// The list of a file can omit the commits between a merge and the start of its branch. So these count too.
-fn bringing(line: &[String], commits: &BTreeMap<String, Commit>, of_file: &BTreeSet<String>) -> BTreeSet<usize> {
-    let end = line.len() - 1;
-    let positions: BTreeMap<&String, usize> = line.iter().zip(0..).collect();
-    let mut seen = BTreeSet::new();
+fn bringing(line: &[String], commits: &Commits<'_>, of_file: &BTreeSet<String>) -> BTreeSet<usize> {
+    let line: Vec<&str> = line.iter().map(String::as_str).collect();
     let mut found = BTreeSet::new();
-    for position in (0..end).rev() {
+    for (position, brought) in commits.brought_by(&line).into_iter().enumerate() {
         // A merge by `git pull` has the line as its second parent, and a list can omit that side.
-        let mut has_change = commits.get(&line[position]).is_some_and(|commit| commit.parents.first() != Some(&line[position + 1]));
-        let mut start = position + 1;
-        let mut open = vec![&line[position]];
-        while let Some(id) = open.pop() {
-            match (positions.get(id), commits.get(id)) {
-                (Some(&older), _) if older != position => start = start.max(older),
-                (_, None) => start = end,
-                (_, Some(commit)) if seen.insert(id) => {
-                    has_change |= of_file.contains(id);
-                    open.extend(&commit.parents);
-                }
-                (_, Some(_)) => {}
-            }
-        }
-        if has_change {
-            found.extend(position..start);
+        let first_parent = commits.get(line[position]).and_then(|commit| commit.parents.first());
+        let is_pull = first_parent.map(String::as_str) != line.get(position + 1).copied();
+        if is_pull || brought.ids.iter().any(|id| of_file.contains(*id)) {
+            found.extend(position..brought.fork);
         }
     }
     found

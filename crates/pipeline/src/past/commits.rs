@@ -7,6 +7,14 @@ use crate::forge::Commit;
 /// Some listed commits, by their ids.
 pub struct Commits<'c>(BTreeMap<&'c str, &'c Commit>);
 
+/// What one commit of a line has brought to it.
+pub struct Brought<'c> {
+    /// The commit itself, and those of the branch that it merges.
+    pub ids: Vec<&'c str>,
+    /// The oldest position of the line from which that branch descends directly. Without a merge, it is the next position.
+    pub fork: usize,
+}
+
 impl<'c> Commits<'c> {
     pub fn of(listed: impl IntoIterator<Item = &'c Commit>) -> Self {
         Self(listed.into_iter().map(|commit| (commit.id.as_str(), commit)).collect())
@@ -16,10 +24,41 @@ impl<'c> Commits<'c> {
         self.0.get(id).copied()
     }
 
+    fn parents(&self, id: &str) -> impl DoubleEndedIterator<Item = &'c str> + use<'c> {
+        self.get(id).into_iter().flat_map(|commit| &commit.parents).map(String::as_str)
+    }
+
     /// The commit and its first parents, up to the first commit that was not listed.
     pub fn first_parents(&self, tip: &'c str) -> Vec<&'c str> {
         let line = std::iter::successors(Some(tip), |id| self.get(id)?.parents.first().map(String::as_str));
         line.take(self.0.len() + 1).collect()
+    }
+
+    /// For each position of a line, which begins with its newest commit. The last commit brings only itself.
+    pub fn brought_by(&self, line: &[&'c str]) -> Vec<Brought<'c>> {
+        let end = line.len().saturating_sub(1);
+        // A branch can be merged several times. Its later merges have the fork of the earlier ones.
+        let mut forks: BTreeMap<&str, usize> = line.iter().copied().zip(0..).collect();
+        let mut all = Vec::from_iter(line.last().map(|last| Brought { ids: vec![*last], fork: end }));
+        for position in (0..end).rev() {
+            let mut brought = Brought { ids: vec![line[position]], fork: position + 1 };
+            let mut seen = BTreeSet::new();
+            let mut open: Vec<&str> = self.parents(line[position]).collect();
+            while let Some(id) = open.pop() {
+                if let Some(&fork) = forks.get(id) {
+                    brought.fork = brought.fork.max(fork);
+                } else if self.get(id).is_none() {
+                    brought.fork = end;
+                } else if seen.insert(id) {
+                    open.extend(self.parents(id));
+                }
+            }
+            forks.extend(seen.iter().map(|id| (*id, brought.fork)));
+            brought.ids.extend(seen);
+            all.push(brought);
+        }
+        all.reverse();
+        all
     }
 
     /// The commits from `head` back to `since`. `None`: the listed commits do not lead there.
@@ -27,8 +66,6 @@ impl<'c> Commits<'c> {
     /// A merge by `git pull` has the target branch as its second parent. So the line is the way with the most commits that are `known` to
     /// have been on the branch. Among equal ways, it takes first parents.
     pub fn former_heads(&self, known: &BTreeSet<String>, head: &'c str, since: &'c str) -> Option<Vec<&'c str>> {
-        let parents = |id: &str| self.get(id).into_iter().flat_map(|commit| &commit.parents).map(String::as_str);
-
         // For each commit: the known commits on its best way to `since`. `None`: there is no way.
         let mut scores = BTreeMap::from([(since, Some(0))]);
         let mut open = vec![head];
@@ -36,18 +73,18 @@ impl<'c> Commits<'c> {
             if scores.contains_key(id) {
                 continue;
             }
-            if let Some(unscored) = parents(id).find(|parent| !scores.contains_key(parent)) {
+            if let Some(unscored) = self.parents(id).find(|parent| !scores.contains_key(parent)) {
                 open.extend([id, unscored]);
                 continue;
             }
-            let best = parents(id).filter_map(|parent| scores[parent]).max();
+            let best = self.parents(id).filter_map(|parent| scores[parent]).max();
             scores.insert(id, best.map(|score| score + usize::from(known.contains(id))));
         }
 
         let mut line = vec![head];
         let mut tip = head;
         while tip != since {
-            tip = parents(tip).rev().max_by_key(|parent| scores[parent])?;
+            tip = self.parents(tip).rev().max_by_key(|parent| scores[parent])?;
             line.push(tip);
         }
         Some(line)

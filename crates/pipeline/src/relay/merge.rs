@@ -91,7 +91,8 @@ impl Relay {
 
     /// Whether a push to the target branch forbids the merge. The settlement then reads the same facts, and makes the batch again.
     pub(super) async fn is_outdated(&self, batch: &Batch) -> Result<bool, EffectError> {
-        if start::compare(self, batch, None).await? == Start::Fits {
+        let head = self.forge.target_head(&project_of(batch)).await?;
+        if start::compare(self, batch, &head).await? == Start::Fits {
             return Ok(false);
         }
         tracing::info!(event = "arming_refused", batch = %batch.id, reason = "it no longer fits the target branch");

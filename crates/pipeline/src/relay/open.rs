@@ -26,8 +26,9 @@ use super::{Draft, DraftScope, EffectError, Effected, Performed, Relay, begin_fa
 use crate::branch::{self, Followed};
 use crate::contents::base;
 use crate::forge::trailer::TRAILER;
-use crate::forge::{CommitAnswer, CommitPlan, FileAction, ForgeError, MergeRequestPlan, ProjectRef};
+use crate::forge::{CommitAnswer, CommitPlan, FileAction, ForgeError, MergeRequestPlan, ProjectRef, Symptom};
 use crate::service_layouts::ServiceLayouts;
+use crate::sources::paths_of;
 
 /// A commit of at most this many files is rarely slow because of its size, so it is tried a second time.
 const SMALL_COMMIT_FILES: usize = 50;
@@ -56,7 +57,7 @@ impl Relay {
             return Ok(Performed::Done);
         }
         let project = project_of(&batch);
-        let (start_sha, members, base, rendered) = match self.rendered(&mut batch, &project).await? {
+        let (start_sha, members, base, rendered) = match self.rendered(&mut batch, &project, delivery.attempts).await? {
             Start::Rendered(start_sha, members, base, rendered) => (start_sha, members, base, rendered),
             Start::Ended => return Ok(Performed::Done),
             // The other runner may have died since, so this effect stays until a merge request is recorded.
@@ -191,7 +192,7 @@ impl Relay {
     }
 
     /// Renders the batch on its start commit, which is stored first. It also updates the secret patterns of the batch.
-    async fn rendered(&self, batch: &mut Batch, project: &ProjectRef) -> Result<Start, EffectError> {
+    async fn rendered(&self, batch: &mut Batch, project: &ProjectRef, attempts: u32) -> Result<Start, EffectError> {
         let mut members = batch::contents(&self.store, batch.id).await?;
         let places = batch.layout.places();
         let (start_sha, base) = match &batch.start_sha {
@@ -228,6 +229,15 @@ impl Relay {
                 };
                 let claimed = members.len();
                 let drafted = Box::pin(self.draft(&scope, &head, &mut members)).await;
+                if let Err(EffectError::Forge(ForgeError::Unreachable { symptom: Symptom::OutOfTime, .. })) = &drafted {
+                    let files = paths_of(&places, &Vec::from_iter(members.iter().map(|(_, change)| change))).len();
+                    // The first attempt may have begun late. A batch of few files goes on with the answers that it has got.
+                    if attempts > 1 && members.len() > 1 && files > SMALL_COMMIT_FILES {
+                        let why = format!("Muster could not check {files} files in time; smaller batches follow");
+                        self.give_up_commit(batch, COMMIT_TOO_SLOW, why).await?;
+                        return Ok(Start::Ended);
+                    }
+                }
                 if let Err(EffectError::Forge(ForgeError::Unreachable { .. } | ForgeError::Unexpected { .. })) = &drafted {
                     let work = branch::await_failing_files(self, project, &head, &places, &members).await?;
                     if !work.is_empty() {

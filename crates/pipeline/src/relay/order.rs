@@ -17,7 +17,7 @@ use shared::read::values::{Present, rollbacks};
 
 use super::{EffectError, Relay, first_runs};
 use crate::forge::ProjectRef;
-use crate::history::{Changer, History};
+use crate::history::{Changer, History, SEARCHED_COMMITS_MAX};
 
 const ADVICE: &str = "to replace that value, send the change again with \"overwrite\": true";
 const ADVICE_WITHOUT_FILE: &str = "the file is moved or deleted; if it has moved, send the change again with its new path";
@@ -207,6 +207,11 @@ async fn judged(
                 format!("commit {id} by {author}")
             }
             Some(Changer::Unknown) => format!("a force-push, or a commit between {noted} and {}", history.head),
+            Some(Changer::Unsearched) => {
+                format!(
+                    "the file has new commits, and Muster searches only {SEARCHED_COMMITS_MAX} commits of the branch; an older one may have"
+                )
+            }
         };
         let advice = if history.blob(history.head, &mark.path).await?.is_some() { ADVICE } else { ADVICE_WITHOUT_FILE };
         let is_older_build = mark.own_sequence().is_some() && mark.asked_at < mark.created_at;

@@ -67,25 +67,36 @@ pub(super) async fn decide_fully(relay: &Relay, batch: &Batch, observed: &Observ
                 }
             }
             Next::AskStart if asked.start.is_none() && observed.orders_first_merge(&*relay.forge, batch) => asked.start = Some(Start::Fits),
-            Next::AskStart if asked.start.is_none() => match start::compare(relay, batch, observed.target_head()).await {
-                // The newer commit may be the merge itself. Only a new look has its facts.
-                Ok(Start::Outdated) if !matches!(observe(&*relay.forge, batch).await.merge_request, MergeRequestState::Opened { .. }) => {
-                    return Ok(Decided { must_not_merge: true, ..unknown(batch) });
+            Next::AskStart if asked.start.is_none() => {
+                let head = match observed.target_head() {
+                    Some(head) => head.to_owned(),
+                    None => match relay.forge.target_head(&project_of(batch)).await {
+                        Ok(head) => head,
+                        Err(error) => return Ok(unanswered(&error, batch)),
+                    },
+                };
+                match start::compare(relay, batch, &head).await {
+                    // The newer commit may be the merge itself. Only a new look has its facts.
+                    Ok(Start::Outdated)
+                        if !matches!(observe(&*relay.forge, batch).await.merge_request, MergeRequestState::Opened { .. }) =>
+                    {
+                        return Ok(Decided { must_not_merge: true, ..unknown(batch) });
+                    }
+                    Ok(start) => {
+                        asked.start = Some(start);
+                        said = match start {
+                            Start::Outdated => Some("a newer commit has touched its keys, entries or files".to_owned()),
+                            Start::Unreadable => Some("a newer commit has made one of its files invalid".to_owned()),
+                            Start::Fits | Start::Removed => None,
+                        };
+                    }
+                    Err(EffectError::Forge(error)) => {
+                        let must_not_merge = may_last(&error) && start::is_behind(batch, &head);
+                        return Ok(Decided { must_not_merge, ..unanswered(&error, batch) });
+                    }
+                    Err(EffectError::Store(error)) => return Err(error),
                 }
-                Ok(start) => {
-                    asked.start = Some(start);
-                    said = match start {
-                        Start::Outdated => Some("a newer commit has touched its keys, entries or files".to_owned()),
-                        Start::Unreadable => Some("a newer commit has made one of its files invalid".to_owned()),
-                        Start::Fits | Start::Removed => None,
-                    };
-                }
-                Err(EffectError::Forge(error)) => {
-                    let must_not_merge = may_last(&error) && start::has_new_head(relay, batch).await;
-                    return Ok(Decided { must_not_merge, ..unanswered(&error, batch) });
-                }
-                Err(EffectError::Store(error)) => return Err(error),
-            },
+            }
             Next::AskDrops if asked.dropped_before.is_none() => {
                 asked.dropped_before = Some(was_dropped_before(&relay.store, batch).await?);
             }

@@ -27,16 +27,13 @@ use crate::relay::{EffectError, Relay, project_of};
 /// For an hour after the reader of the branch has skipped commits, a comparison goes on without a list of commits that fails.
 const GAP_US: i64 = 3_600_000_000;
 
-/// Compares the batch with the present head. `seen`: that head, if this look has read it. Otherwise it costs one call.
+/// Compares the batch with the present head of its target branch.
 ///
 /// No more is read if the batch was compared with that head before. If not, the open batches of the branch share one comparison.
-pub(crate) fn compare<'a>(relay: &'a Relay, batch: &'a Batch, seen: Option<&'a str>) -> BoxFuture<'a, Result<Start, EffectError>> {
+pub(crate) fn compare<'a>(relay: &'a Relay, batch: &'a Batch, head: &'a str) -> BoxFuture<'a, Result<Start, EffectError>> {
     Box::pin(async move {
         let project = project_of(batch);
-        let mut head = match seen {
-            Some(head) => head.to_owned(),
-            None => relay.forge.target_head(&project).await?,
-        };
+        let mut head = head.to_owned();
         if !is_behind(batch, &head) {
             return Ok(Start::Fits);
         }
@@ -79,11 +76,6 @@ pub fn outdated<'a>(relay: &'a Relay, project: &'a ProjectRef, head: &'a str) ->
     })
 }
 
-/// Whether the target branch is known to have a head that the batch was not compared with.
-pub(super) async fn has_new_head(relay: &Relay, batch: &Batch) -> bool {
-    relay.forge.target_head(&project_of(batch)).await.is_ok_and(|head| is_behind(batch, &head))
-}
-
 /// The batches of a branch whose merge requests can merge.
 ///
 /// # Errors
@@ -106,7 +98,7 @@ fn compared_head(batch: &Batch) -> Option<&str> {
     Some(batch.fits_sha.as_deref().unwrap_or(start))
 }
 
-fn is_behind(batch: &Batch, head: &str) -> bool {
+pub(super) fn is_behind(batch: &Batch, head: &str) -> bool {
     compared_head(batch).is_some_and(|compared| compared != head)
 }
 

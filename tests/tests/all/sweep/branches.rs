@@ -89,13 +89,7 @@ async fn after_more_commits_than_a_list_has_the_reader_says_so_and_keeps_only_th
     let tag = sent(&journey, job(41, &[("tag", "v41")])).await;
     by_hand(&journey, "main", &text("hotfix", "one")).await;
     let revert = by_hand(&journey, "main", &text("v40", "one")).await;
-    let commit = "commit refs/heads/main\ncommitter bot <bot@example.com> now\ndata 0\n";
-    let mut import = std::process::Command::new("git");
-    import.arg("--git-dir").arg(journey.forge.repository()).args(["fast-import", "--quiet", "--date-format=now"]);
-    let mut import = import.stdin(std::process::Stdio::piped()).spawn().expect("git starts");
-    let input = format!("{commit}from {revert}\n{}", commit.repeat(1_100));
-    std::io::Write::write_all(&mut import.stdin.take().expect("a pipe"), input.as_bytes()).expect("git reads");
-    assert!(import.wait().expect("git ends").success());
+    forge::add_empty_commits(journey.forge.repository(), &revert, 1_101);
 
     assert_ends(&journey, &tag, "REJECTED changed_by_others").await;
     let said = skips(&journey).await;

@@ -65,9 +65,9 @@ impl Repository<'_> {
         encoded(&format!("refs/heads/{}", self.target_branch))
     }
 
-    pub async fn range(&self, start: &str, head: &str) -> ForgeResult<Vec<Commit>> {
+    pub async fn range(&self, start: &str, head: &str, most: usize) -> ForgeResult<Vec<Commit>> {
         let query = format!("sha={head}&not={start}&limit={}&files=false&{BRIEF}", self.gitea.page_size().await?);
-        newest_commits(self, start, self.commits(&query).await?).await
+        newest_commits(self, start, self.commits(&query).await?, most).await
     }
 
     pub async fn commits_of_file(&self, head: &str, path: &str, most: usize) -> ForgeResult<Vec<Commit>> {

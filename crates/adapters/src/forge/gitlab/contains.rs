@@ -58,8 +58,8 @@ impl Git for Repository<'_> {
 
 impl Repository<'_> {
     /// Empty also if GitLab does not know `start`.
-    pub async fn range(&self, start: &str, head: &str) -> ForgeResult<Vec<git::Commit>> {
-        git::newest_commits(self, start, self.first_page(start, head).await?).await
+    pub async fn range(&self, start: &str, head: &str, most: usize) -> ForgeResult<Vec<git::Commit>> {
+        git::newest_commits(self, start, self.first_page(start, head).await?, most).await
     }
 
     async fn first_page(&self, start: &str, head: &str) -> ForgeResult<(Vec<git::Commit>, Option<String>)> {

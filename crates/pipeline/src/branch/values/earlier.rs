@@ -1,6 +1,6 @@
 //! Reads the earlier values of keys from Git, if the history has none. So a rollback also works for a value that only people have set.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use deploys::deployed;
 use deploys::file_names::is_chart_lock;
@@ -199,22 +199,16 @@ async fn commits_on_branch(tip: At<'_>, path: &str) -> ForgeResult<Vec<Commit>> 
     let of_file = tip.forge.commits_of_file(tip.project, tip.commit, path, COMMITS_MAX).await?;
     let [_, .., oldest] = &of_file[..] else { return Ok(Vec::new()) };
     let between = tip.forge.commits_between(tip.project, &oldest.id, tip.commit).await?;
-    let mut unseen: BTreeMap<&str, &Commit> = between.iter().chain(&of_file).map(|commit| (commit.id.as_str(), commit)).collect();
     let listed = Commits::of(between.iter().chain(&of_file));
-    let line: Vec<&Commit> = listed.first_parents(tip.commit).into_iter().filter_map(|id| listed.get(id)).collect();
+    let line = listed.first_parents(tip.commit);
+
+    let mut unseen: BTreeSet<&str> = of_file.iter().map(|commit| commit.id.as_str()).collect();
     let mut bringing = Vec::new();
-    for commit in line.into_iter().rev() {
-        let mut open = vec![commit.id.as_str()];
-        let mut has_change = false;
-        while let Some(id) = open.pop() {
-            let Some(brought) = unseen.remove(id) else { continue };
-            has_change |= of_file.iter().any(|one| one.id == id);
-            open.extend(brought.parents.iter().map(String::as_str));
-        }
-        bringing.extend(has_change.then(|| commit.clone()));
+    for (id, brought) in line.iter().zip(listed.brought_by(&line)) {
+        let changes = brought.ids.iter().filter(|id| unseen.remove(**id)).count();
+        bringing.extend(listed.get(id).filter(|_| changes > 0).cloned());
     }
-    bringing.reverse();
     // These are older than a list of commits reaches.
-    bringing.extend(of_file.iter().filter(|commit| unseen.contains_key(commit.id.as_str())).cloned());
+    bringing.extend(of_file.iter().filter(|commit| unseen.contains(commit.id.as_str())).cloned());
     Ok(bringing)
 }

@@ -109,11 +109,85 @@ async fn a_revert_counts_also_if_the_list_of_its_file_omits_it() {
             push(&journey, &[("later.txt", &number.to_string())]).await;
         }
 
-        let listed =
-            if path == SHOP { json!([{ "id": side, "parent_ids": [], "message": "Work", "author_name": "ben" }]) } else { json!([]) };
-        journey.forge.inject(Fault::new("GET", "shop.yaml&per_page=100", FaultEffect::json(200, &listed.to_string())).times(1_000));
+        list_only(&journey, &Vec::from_iter((path == SHOP).then_some(side.as_str())));
         assert_ends(&journey, &tag, &format!("REJECTED changed_by_others: commit {revert} by dora")).await;
     }
+}
+
+fn merge_side(journey: &Journey) -> String {
+    let merge = "-c user.name=ben -c user.email=ben@example.com commit-tree side^{tree} -p main -p side -m Merge";
+    let merge = journey.forge.git(&Vec::from_iter(merge.split(' '))).expect("a merge");
+    journey.forge.git(&["update-ref", "refs/heads/main", &merge]).expect("a push");
+    merge
+}
+
+/// The list of the shop's file has only these commits, as on GitHub and Gitea.
+fn list_only(journey: &Journey, commits: &[&str]) {
+    let listed = Vec::from_iter(commits.iter().map(|id| json!({ "id": id, "parent_ids": [], "message": "Work", "author_name": "ben" })));
+    journey.forge.inject(Fault::new("GET", "shop.yaml&per_page=100", FaultEffect::json(200, &json!(listed).to_string())).times(1_000));
+}
+
+async fn push_notes(journey: &Journey, count: usize) {
+    for number in 0..count {
+        push(journey, &[("later.txt", &number.to_string())]).await;
+    }
+}
+
+#[tokio::test]
+async fn a_revert_counts_also_between_two_merges_of_one_branch() {
+    let journey = shop().await;
+    let tag = sent(&journey, job(41, &[("tag", "v41")])).await;
+    let first = by_hand(&journey, "side", &text("v40", "two")).await;
+    merge_side(&journey);
+    by_hand(&journey, "main", &text("hotfix", "two")).await;
+    let revert = by_hand(&journey, "main", &text("v40", "two")).await;
+    push_notes(&journey, 1).await;
+    let second = by_hand(&journey, "side", &text("v40", "three")).await;
+    merge_side(&journey);
+    push_notes(&journey, 14).await;
+
+    list_only(&journey, &[&second, &first]);
+    assert_ends(&journey, &tag, &format!("REJECTED changed_by_others: commit {revert} by dora")).await;
+}
+
+/// No list of the file has such a merge. It counts if it is among the newest commits, or if the history of values has it.
+#[tokio::test]
+async fn a_merge_that_discards_a_hotfix_is_a_revert() {
+    for is_recorded in [false, true] {
+        let journey = shop().await;
+        assert_ends(&journey, &sent(&journey, job(40, &[("tag", "v39")])).await, "MERGED").await;
+        let tag = sent(&journey, job(41, &[("tag", "v41")])).await;
+        journey.forge.push_as("ben", "side", &[("notes.txt", Some("x"))], "Add notes").await.expect("a push");
+        push_notes(&journey, if is_recorded { 0 } else { 14 }).await;
+        by_hand(&journey, "main", &text("hotfix", "one")).await;
+        if is_recorded {
+            follow_all(&journey.relay).await;
+        }
+        merge_side(&journey);
+        if is_recorded {
+            follow_all(&journey.relay).await;
+            push_notes(&journey, 14).await;
+        }
+
+        list_only(&journey, &[]);
+        assert_ends(&journey, &tag, "REJECTED changed_by_others").await;
+    }
+}
+
+#[tokio::test]
+async fn a_revert_counts_also_behind_a_full_page_of_its_file() {
+    let journey = shop().await;
+    let tag = sent(&journey, job(41, &[("tag", "v41")])).await;
+    by_hand(&journey, "main", &text("hotfix", "one")).await;
+    let revert = by_hand(&journey, "main", &text("v40", "one")).await;
+    push_notes(&journey, 1).await;
+    let mut page = Vec::new();
+    for number in 0..30 {
+        page.insert(0, by_hand(&journey, "main", &text("v40", &format!("r{number}"))).await);
+    }
+
+    list_only(&journey, &Vec::from_iter(page.iter().map(String::as_str)));
+    assert_ends(&journey, &tag, &format!("REJECTED changed_by_others: commit {revert} by dora")).await;
 }
 
 #[tokio::test]

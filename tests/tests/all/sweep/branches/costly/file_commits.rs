@@ -187,6 +187,25 @@ async fn an_open_batch_does_not_fit_after_a_revert_between_two_reads() {
 }
 
 #[tokio::test]
+async fn a_build_waits_for_the_list_of_the_branch_if_that_of_its_file_fills_a_page() {
+    let (journey, build) = waiting_build().await;
+    by_hand(&journey, "main", &text("hotfix", "one")).await;
+    let revert = by_hand(&journey, "main", &text("v40", "one")).await;
+    for number in 0..100 {
+        by_hand(&journey, "main", &text("v40", &format!("r{}", number % 2))).await;
+    }
+    skip_list(&journey).await;
+
+    let _ = claim_round::handle(&journey.relay, json!({ "partition": "default" }), stop_at()).await;
+    assert_eq!((journey.status_of(&build).await.as_str(), journey.forge.merge_requests().len()), ("IN_BATCH", 0));
+
+    journey.forge.clear_faults();
+    journey.world.age_seconds(60).await;
+    journey.sweep().await;
+    assert_ends(&journey, &build, &format!("{REJECTED}: commit {revert} by dora")).await;
+}
+
+#[tokio::test]
 async fn a_build_waits_while_the_commits_of_its_file_fail_too() {
     for (away, end) in [(text("hotfix", "one"), REJECTED), (text("v40", "two"), "MERGED")] {
         let (journey, build) = waiting_build().await;

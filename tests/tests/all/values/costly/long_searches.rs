@@ -1,0 +1,110 @@
+//! A search for a revert that outlasts its invocation goes on in the next one. No change lands before it has ended.
+
+use std::collections::BTreeMap;
+use std::fmt::Debug;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use model::ids::BatchId;
+use muster_tests::journey::{Journey, stop_at};
+use muster_tests::set;
+use pipeline::forge::timely::Timely;
+use pipeline::forge::*;
+use pipeline::relay::Relay;
+use shared::BoxFuture;
+
+use super::incidents::{assert_ends, by_hand, sent, shop, text};
+use crate::places::{finish, push};
+use crate::values::job;
+
+/// The time of the invocation ends after a number of calls. So the speed of the machine decides nothing.
+struct Slow {
+    forge: Arc<dyn Forge>,
+    last_call: u64,
+}
+
+impl Slow {
+    fn interrupted(&self) {
+        self.forge.note_interruption();
+    }
+
+    async fn call<T>(&self, call: BoxFuture<'_, ForgeResult<T>>) -> ForgeResult<T> {
+        if self.forge.calls() >= self.last_call {
+            Timely::new(Arc::clone(&self.forge), Instant::now()).token_term().await?;
+        }
+        call.await
+    }
+
+    async fn read_commits<T>(&self, _: &str, _: &[&str], _: &(dyn Debug + Sync), call: BoxFuture<'_, ForgeResult<T>>) -> ForgeResult<T> {
+        self.call(call).await
+    }
+}
+
+pipeline::wrap_forge!(Slow);
+
+/// One invocation with time for so many calls. Returns whether the batch is still neither rendered nor given up.
+async fn is_open_after(journey: &Journey, batch: BatchId, calls: u64) -> bool {
+    let forge = Arc::clone(&journey.relay.forge);
+    let relay = Relay { forge: Arc::new(Slow { last_call: forge.calls() + calls, forge }), ..journey.relay.clone() };
+    journey.world.sql("UPDATE outbox SET due_at = CURRENT_TIMESTAMP(6) WHERE batch_id = ?", (batch,)).await;
+    relay.drive_batch(batch, Duration::ZERO, stop_at()).await.expect("the database answers");
+
+    let now = shared::read::settle::batch::find(&relay.store, batch).await.expect("an answer").expect("a batch");
+    now.may_proceed() && now.start_sha.is_none()
+}
+
+#[tokio::test]
+async fn a_search_of_many_commits_goes_on_in_the_next_invocation() {
+    for (away, end) in [(text("hotfix", "one"), "REJECTED changed_by_others"), (text("v40", "two"), "MERGED")] {
+        let journey = shop().await;
+        let build = sent(&journey, job(41, &[("tag", "v41")])).await;
+        by_hand(&journey, "main", &away).await;
+        by_hand(&journey, "main", &text("v40", "one")).await;
+        for number in 0..32 {
+            by_hand(&journey, "main", &text("v40", &format!("r{number}"))).await;
+        }
+        pipeline::branch::follow_all(&journey.relay).await;
+
+        let batch = journey.world.claimed("slow").await;
+        let mut invocations = 1;
+        while is_open_after(&journey, batch, 25).await {
+            invocations += 1;
+            assert!(invocations < 10, "each invocation begins the search again");
+        }
+        assert!(invocations > 2, "{invocations}");
+        assert_ends(&journey, &build, end).await;
+    }
+}
+
+#[tokio::test]
+async fn a_batch_with_too_many_files_for_one_invocation_is_halved_and_blames_nobody() {
+    let journey = shop().await;
+    let paths: Vec<String> = (0..52).map(|number| format!("access/apps/{number}.yaml")).collect();
+    push(&journey, &Vec::from_iter(paths.iter().map(|path| (path.as_str(), "tag: v1\n")))).await;
+    pipeline::branch::follow_all(&journey.relay).await;
+    let mut builds = Vec::new();
+    for number in 0..52 {
+        builds.push(journey.world.admitted(set(&number.to_string(), &[("tag", "v2")])).await);
+    }
+    super::incidents::prepare(&journey).await;
+    for tag in ["hotfix", "v1"] {
+        push(&journey, &[(&paths[51], &format!("tag: {tag}\n"))]).await;
+    }
+    for number in 0..40 {
+        push(&journey, &[("notes.txt", &number.to_string())]).await;
+    }
+    pipeline::branch::follow_all(&journey.relay).await;
+
+    let batch = journey.world.claimed("slow").await;
+    assert!(is_open_after(&journey, batch, 10).await, "the first invocation may have begun late");
+    assert!(!is_open_after(&journey, batch, 10).await);
+
+    finish(&journey).await;
+    let failed: Vec<String> = journey.world.rows("SELECT code FROM merge_batch WHERE id = ?", (batch,)).await;
+    assert_eq!(failed, ["commit_too_slow"]);
+    assert_eq!(journey.world.scalar::<u64>("SELECT reduced_max_requests FROM merge_partition", ()).await, 26);
+    assert_ends(&journey, &builds.pop().expect("a build"), "REJECTED changed_by_others").await;
+    for build in &builds {
+        assert_eq!(journey.status_of(build).await, "MERGED");
+    }
+}
