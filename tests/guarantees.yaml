@@ -441,7 +441,7 @@
       how: "each change takes the next position of its files in `place_mark`; a round judges it again, and compares the branch with the head of its first run"
       by: [admit, note_head]
       tests: ["values::costly::incidents::quick::a_job_that_runs_again_does_not_replace_a_fix_by_a_person", "values::proposing::an_approved_change_is_as_old_as_its_proposal", "values::holding::a_number_or_a_hold_that_arrives_after_the_read_refuses_the_job"]
-      mutants: [S-order-last-mark, R-order-rollback-stays, R-order-proposal-age, R-order-hotfix, R-order-late-in-round, R-since-each-commit, R-since-of-file, R-since-disarm, R-file-commits, R-since-newest, R-since-recorded, R-since-full-page, R-since-fork, R-since-goes-on, R-since-halved, R-file-simplified, R-file-full-page, R-file-unsearched]
+      mutants: [S-order-last-mark, R-order-rollback-stays, R-order-proposal-age, R-order-hotfix, R-order-late-in-round, R-since-each-commit, R-since-of-file, R-since-disarm, R-file-commits, R-since-newest, R-since-recorded, R-since-full-page, R-since-fork, R-since-goes-on, R-since-halved, R-file-simplified, R-file-full-page, R-file-unsearched, R-since-gives-up, R-file-gives-up, R-since-cut-list, R-since-time-to-disarm]
     - says: "An open batch is made again if a commit touches the place of a member, or a revoke overtakes its grant."
       how: "Muster compares the batch with each new head of the target branch, and directly before its own merge"
       by: [note_look, begin_fail]

@@ -4386,7 +4386,7 @@
   file: crates/pipeline/src/past/commits.rs
   text: "(*id, brought.fork)"
   replacement: "(*id, position)"
-  killers: [values::costly::reverts::a_revert_counts_also_between_two_merges_of_one_branch]
+  killers: [values::costly::reverts::a_revert_counts_also_behind_the_second_merge_of_one_branch]
 
 - id: R-since-goes-on
   what: "a search goes on after the end of an invocation"
@@ -4398,7 +4398,7 @@
 - id: R-since-halved
   what: "a batch that cannot be checked in time is halved"
   file: crates/pipeline/src/relay/open.rs
-  text: "attempts > 1 &&"
+  text: "attempts > 2 &&"
   replacement: "attempts > 1_000 &&"
   killers: [values::costly::long_searches::a_batch_with_too_many_files_for_one_invocation_is_halved_and_blames_nobody]
 
@@ -4419,9 +4419,37 @@
 - id: R-file-unsearched
   what: "a doubt behind the longest list rejects the change"
   file: crates/pipeline/src/history.rs
-  text: ">= SEARCHED_COMMITS_MAX"
-  replacement: "== usize::MAX"
+  text: "None => Ok(Some(Changer::Unsearched))"
+  replacement: "None => Ok(None)"
   killers: [github::reverts::a_doubt_behind_more_commits_than_a_search_reads_is_named]
+
+- id: R-since-gives-up
+  what: "a search that never ends is given up"
+  file: crates/pipeline/src/history.rs
+  text: "self.gives_up &&"
+  replacement: "false &&"
+  killers: [values::costly::long_searches::a_search_that_never_ends_stops_only_its_own_change]
+
+- id: R-file-gives-up
+  what: "a long list that always fails is given up"
+  file: crates/pipeline/src/history/lists.rs
+  text: "self.gives_up ||"
+  replacement: "false ||"
+  killers: [values::costly::long_searches::a_list_of_the_branch_that_always_fails_stops_only_the_change_that_needs_it]
+
+- id: R-since-cut-list
+  what: "behind a cut list, the history of values counts"
+  file: crates/pipeline/src/history/lists.rs
+  text: "self.cut_at.is_some()"
+  replacement: "false"
+  killers: [values::costly::reverts::behind_a_thousand_commits_the_history_shows_a_revert_that_the_list_of_its_file_omits]
+
+- id: R-since-time-to-disarm
+  what: "a comparison leaves time to cancel the auto-merge"
+  file: crates/pipeline/src/settlement/deciding.rs
+  text: "&relay.with_calls_until(deadline)"
+  replacement: "&relay.until(deadline)"
+  killers: [values::costly::long_searches::a_comparison_that_outlasts_its_settlement_cancels_the_auto_merge]
 
 - id: R-since-disarm
   what: "a batch that may not fit loses its auto-merge"

@@ -3,6 +3,7 @@
 mod batches;
 mod file_commits;
 mod line;
+mod lists;
 mod moved;
 mod stored;
 mod unread;
@@ -24,10 +25,12 @@ use shared::store::Store;
 
 use self::batches::MergedBatch;
 use self::file_commits::OfFile;
-use crate::forge::trailer::carries;
 use crate::forge::{Commit, Forge, ForgeError, ForgeResult, ProjectRef};
 use crate::past::{Commits, Contents};
 use crate::relay::Relay;
+
+/// So many commits can be compared in one invocation.
+const SHORT_SEARCH_MAX: usize = 50;
 
 pub enum Changer {
     Commit {
@@ -37,12 +40,9 @@ pub enum Changer {
     },
     /// The branch was rewritten, or has more new commits than Muster reads.
     Unknown,
-    /// The file has new commits, and one that has changed the places may be among more than [`SEARCHED_COMMITS_MAX`] new commits.
+    /// Muster cannot search all commits that may have changed the places.
     Unsearched,
 }
-
-/// If the commits of a file leave a doubt, so many commits of the branch are listed. That must fit into one invocation.
-pub const SEARCHED_COMMITS_MAX: usize = 3_000;
 
 /// The value at the place of each edit of a file.
 type Entries = Vec<Result<Option<Value>, Refusal>>;
@@ -55,6 +55,8 @@ pub struct History<'h> {
     pub head: &'h str,
     /// The reader of the branch has skipped commits, so a list of them may always fail. Then the commits of each file are listed.
     pub has_gap: bool,
+    /// Many attempts have not ended. So no long search begins, and the other changes can land.
+    pub gives_up: bool,
     paths: Vec<String>,
     /// The edits of all changes, by file.
     edits: BTreeMap<String, Vec<Edit>>,
@@ -75,8 +77,8 @@ pub struct History<'h> {
     /// The commits that follow those in `starts`.
     commits: BTreeMap<String, Commit>,
     starts: BTreeSet<String>,
-    /// The starts of long lists, each with the length of its list.
-    long_lists: BTreeMap<String, usize>,
+    /// The length of a list that has ended before its start. A list from another start would have no other commits.
+    cut_at: Option<usize>,
     contents: Contents<'h>,
     /// By path and blob id. So a text is parsed once for all changes.
     entries: BTreeMap<(String, String), Entries>,
@@ -120,6 +122,7 @@ impl<'h> History<'h> {
             project,
             head,
             has_gap: false,
+            gives_up: false,
             paths,
             edits,
             known,
@@ -131,7 +134,7 @@ impl<'h> History<'h> {
             unread: Vec::new(),
             commits: BTreeMap::new(),
             starts: BTreeSet::new(),
-            long_lists: BTreeMap::new(),
+            cut_at: None,
             contents: Contents::new(&*relay.forge, project),
             entries: BTreeMap::new(),
             lines: BTreeMap::new(),
@@ -213,54 +216,6 @@ impl<'h> History<'h> {
         Ok(now.is_some() && now != self.replaced(since, path, change).await?)
     }
 
-    /// Others may have added commits to the branch of a batch, so Muster's commit can lie below its head. A head that merges the target
-    /// branch brings the commits of others with it.
-    fn look_below_heads(&mut self) {
-        let listed: Vec<(String, String)> = self.heads.extract_if(.., |head, _| self.commits.contains_key(head)).collect();
-        for (head, token) in listed {
-            if self.commits[&head].parents.len() > 1 {
-                self.ours.remove(&head);
-            }
-            let mut line = std::iter::successors(self.commits.get(&head), |commit| self.commits.get(commit.parents.first()?));
-            let own = line.find(|commit| carries(&commit.message, &token)).map(|commit| commit.id.clone());
-            self.ours.extend(own);
-        }
-    }
-
-    /// Lists the commits after `since`. Returns them with those of earlier calls.
-    pub async fn list(&mut self, since: &str) -> ForgeResult<&BTreeMap<String, Commit>> {
-        if since != self.head && !self.commits.contains_key(since) && self.starts.insert(since.to_owned()) {
-            let listed = match self.forge.commits_between(self.project, since, self.head).await {
-                Err(ForgeError::Unreachable { .. } | ForgeError::Unexpected { .. }) if self.has_gap => Vec::new(),
-                Err(ForgeError::NotFound { .. }) => Vec::new(),
-                listed => listed?,
-            };
-            self.add(listed);
-        }
-        Ok(&self.commits)
-    }
-
-    /// Lists more commits than [`Self::list`], and does not go on without them. Returns whether the list may still lack some.
-    async fn list_long(&mut self, since: &str) -> ForgeResult<bool> {
-        if !self.long_lists.contains_key(since) {
-            let listed = self.forge.newest_commits(self.project, since, self.head, SEARCHED_COMMITS_MAX).await?;
-            self.long_lists.insert(since.to_owned(), listed.len());
-            self.add(listed);
-            self.lines.retain(|_, line| line.is_some());
-        }
-        Ok(self.long_lists[since] >= SEARCHED_COMMITS_MAX)
-    }
-
-    fn add(&mut self, listed: Vec<Commit>) {
-        self.commits.extend(listed.into_iter().map(|commit| (commit.id.clone(), commit)));
-        self.look_below_heads();
-    }
-
-    /// Whether [`Self::changer`] may have missed a commit after `since`, because the forge has not listed those of the branch.
-    pub fn lacks_list(&self, since: &str) -> bool {
-        self.has_gap && self.lines.get(since).is_some_and(Option::is_none)
-    }
-
     /// Who besides Muster has changed the places of the change in this file after `since`, also if their old values have come back.
     /// `None` also if the head has the values of the change. No file is read if all commits are Muster's.
     pub async fn changer(&mut self, since: &str, path: &str, change: &Change) -> ForgeResult<Option<Changer>> {
@@ -291,16 +246,21 @@ impl<'h> History<'h> {
             return Ok(None);
         }
 
-        let is_cut = self.list_long(since).await?;
+        self.list_long(since).await?;
         match self.line_to(since) {
             Some(line) => self.changer_in_line(&line, since, path, change).await,
-            None => Ok(is_cut.then_some(Changer::Unsearched)),
+            None => Ok(Some(Changer::Unsearched)),
         }
     }
 
     async fn changer_in_line(&mut self, line: &[String], since: &str, path: &str, change: &Change) -> ForgeResult<Option<Changer>> {
+        let compared = self.compared(line, path).await?;
+        if self.gives_up && compared.len() > SHORT_SEARCH_MAX {
+            return Ok((!self.has_values(path, change).await?).then_some(Changer::Unsearched));
+        }
+
         let mut newer = 0;
-        for older in self.compared(line, path).await? {
+        for older in compared {
             let is_all_ours = line[newer..older].iter().all(|id| self.ours.contains(id));
             if !is_all_ours && self.blob(&line[older], path).await? != self.blob(&line[newer], path).await? {
                 let before = self.values(&line[older], path, change).await?;

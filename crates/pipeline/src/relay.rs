@@ -116,7 +116,9 @@ impl Relay {
         self.with_calls_until(stop_at + grace.min(FORGE_GRACE))
     }
 
-    fn with_calls_until(&self, limit: Instant) -> Self {
+    /// The same relay, whose calls end at `limit`.
+    #[must_use]
+    pub fn with_calls_until(&self, limit: Instant) -> Self {
         Self { forge: Arc::new(Timely::new(Arc::clone(&self.forge), limit)), ..self.clone() }
     }
 

@@ -86,7 +86,7 @@ pub fn settle(relay: &Relay, id: BatchId, patience: Duration, deadline: Instant)
                 return Ok(Progress::Ended);
             }
             let observed = observe(&*relay.forge, &batch).await;
-            let decided = decide_fully(relay, &batch, &observed).await?;
+            let decided = decide_fully(relay, &batch, &observed, deadline).await?;
             let must_not_merge = decided.must_not_merge;
             let flipped = match act(relay, &batch, &observed, decided).await? {
                 Step::Ended(progress) => return Ok(progress),

@@ -43,7 +43,9 @@ async fn act_on_push(relay: &Relay, project: &ProjectRef, stop_at: Instant) -> R
     }
     let (mut reader, mut is_done) = read?;
 
-    for batch in outdated(relay, project, reader.head()).await? {
+    // The settlement of a batch whose comparison does not end needs time to cancel its auto-merge.
+    let comparing = relay.with_calls_until(Instant::now() + stop_at.saturating_duration_since(Instant::now()) / 2);
+    for batch in outdated(&comparing, project, reader.head()).await? {
         is_done &= crate::settle_one(relay, batch, stop_at).await;
     }
 

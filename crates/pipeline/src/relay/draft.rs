@@ -27,6 +27,8 @@ pub struct DraftScope<'s> {
     pub places: &'s Places,
     pub allowed_prefixes: &'s [String],
     pub secrets: &'s Patterns,
+    /// A member that needs a long search of commits is rejected, so that the others can land.
+    pub gives_up: bool,
 }
 
 pub struct Draft {
@@ -43,12 +45,12 @@ impl Relay {
     /// # Errors
     /// If the database or the forge does not answer.
     pub async fn draft(&self, scope: &DraftScope<'_>, head: &str, members: &mut Members) -> Result<Draft, EffectError> {
-        let DraftScope { batch, partition, project, places, allowed_prefixes, secrets } = *scope;
+        let DraftScope { batch, partition, project, places, allowed_prefixes, secrets, gives_up } = *scope;
         add_linked_names(&self.store, members).await?;
         require_files_of_later_entries(&self.store, members).await?;
         let at_old_paths = Box::pin(old_paths::check(self, scope, head, members)).await?;
         let Fitted { mut typed, mut mistaken } = Box::pin(fit_texts(project.at(&*self.forge, head), places, members)).await?;
-        let Ordered { mut refused, mut adjusted, skipping } = Box::pin(self.check_order(batch, project, head, members)).await?;
+        let Ordered { mut refused, mut adjusted, skipping } = Box::pin(self.check_order(batch, project, head, members, gives_up)).await?;
         typed.retain(|operation| adjusted.iter().all(|(known, _)| known != operation));
         adjusted.extend(members.iter().filter(|(operation, _)| typed.contains(operation)).cloned());
         refused.retain(|late| at_old_paths.iter().all(|moved| moved.operation != late.operation));

@@ -111,6 +111,7 @@ async fn follow_files(relay: &Relay, scope: &DraftScope<'_>, head: &str, members
     }
     let own: Vec<&Mark> = marks.iter().filter(|mark| following.iter().any(|(operation, _)| *operation == mark.operation_id)).collect();
     let mut history = relay.history_since(scope.batch, scope.project, head, &following, &own).await?;
+    history.gives_up = scope.gives_up;
     for file in moved.values() {
         history.follow(file.earlier.iter().chain([&file.last]).cloned().collect());
     }

@@ -37,6 +37,8 @@ const ATTEMPTS_FOR_BRANCH: u32 = 3;
 /// A forge can also answer a wrong name with a server error. So the last of these attempts goes on without that label or reviewer. They
 /// are counted in cycles, because an outage may have used the first ones.
 const ATTEMPTS_FOR_REVIEWERS: u32 = 4;
+/// After so many attempts, a long search of commits is given up, if an earlier batch of a member has failed too.
+const ATTEMPTS_FOR_SEARCH: u32 = 5;
 
 /// The trailer by which a commit on the target branch is found as that of a batch.
 pub fn trailer(token: ClaimToken) -> String {
@@ -226,13 +228,14 @@ impl Relay {
                     places: &places,
                     allowed_prefixes: &batch.allowed_prefixes,
                     secrets: &batch.secrets,
+                    gives_up: batch.state().infra_attempts > 0 && attempts > ATTEMPTS_FOR_SEARCH,
                 };
                 let claimed = members.len();
                 let drafted = Box::pin(self.draft(&scope, &head, &mut members)).await;
                 if let Err(EffectError::Forge(ForgeError::Unreachable { symptom: Symptom::OutOfTime, .. })) = &drafted {
                     let files = paths_of(&places, &Vec::from_iter(members.iter().map(|(_, change)| change))).len();
-                    // The first attempt may have begun late. A batch of few files goes on with the answers that it has got.
-                    if attempts > 1 && members.len() > 1 && files > SMALL_COMMIT_FILES {
+                    // The third attempt is the first one that has kept answers. A batch of few files goes on with them.
+                    if attempts > 2 && members.len() > 1 && files > SMALL_COMMIT_FILES {
                         let why = format!("Muster could not check {files} files in time; smaller batches follow");
                         self.give_up_commit(batch, COMMIT_TOO_SLOW, why).await?;
                         return Ok(Start::Ended);

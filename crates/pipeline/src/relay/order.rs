@@ -17,7 +17,7 @@ use shared::read::values::{Present, rollbacks};
 
 use super::{EffectError, Relay, first_runs};
 use crate::forge::ProjectRef;
-use crate::history::{Changer, History, SEARCHED_COMMITS_MAX};
+use crate::history::{Changer, History};
 
 const ADVICE: &str = "to replace that value, send the change again with \"overwrite\": true";
 const ADVICE_WITHOUT_FILE: &str = "the file is moved or deleted; if it has moved, send the change again with its new path";
@@ -47,12 +47,14 @@ struct Replaced {
 
 impl Relay {
     /// Also adjusts the changes in `members`. Without a batch, the members still wait, and nothing is written.
+    /// `gives_up`: a member that needs a long search of commits is refused.
     pub(crate) async fn check_order(
         &self,
         batch: Option<BatchId>,
         project: &ProjectRef,
         head: &str,
         members: &mut Members,
+        gives_up: bool,
     ) -> Result<Ordered, EffectError> {
         let mut ordered = Ordered::default();
         if !members.iter().any(|(_, change)| change.sets_values()) {
@@ -69,6 +71,7 @@ impl Relay {
             None => all.iter().filter(|mark| ids.contains(&&mark.operation_id)).collect(),
         };
         let mut history = self.history_since(batch, project, head, members, &own).await?;
+        history.gives_up = gives_up;
         for chain in moves {
             history.follow(chain);
         }
@@ -207,11 +210,7 @@ async fn judged(
                 format!("commit {id} by {author}")
             }
             Some(Changer::Unknown) => format!("a force-push, or a commit between {noted} and {}", history.head),
-            Some(Changer::Unsearched) => {
-                format!(
-                    "the file has new commits, and Muster searches only {SEARCHED_COMMITS_MAX} commits of the branch; an older one may have"
-                )
-            }
+            Some(Changer::Unsearched) => format!("Muster could not search all commits after {noted}, and one may have"),
         };
         let advice = if history.blob(history.head, &mark.path).await?.is_some() { ADVICE } else { ADVICE_WITHOUT_FILE };
         let is_older_build = mark.own_sequence().is_some() && mark.asked_at < mark.created_at;

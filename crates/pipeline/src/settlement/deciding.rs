@@ -1,5 +1,7 @@
 //! Reads the facts that the decision asks for, until it can act.
 
+use std::time::Instant;
+
 use model::decide::settle::landed::Judged;
 use model::decide::settle::settlement::{
     FetchedFacts, Jobs, MergeRequestState, Next, OnTarget, Start, Target, decide, undecided, unfinished_cause,
@@ -35,7 +37,7 @@ pub(super) struct Decided {
     pub must_not_merge: bool,
 }
 
-pub(super) async fn decide_fully(relay: &Relay, batch: &Batch, observed: &Observed) -> Result<Decided, StoreError> {
+pub(super) async fn decide_fully(relay: &Relay, batch: &Batch, observed: &Observed, deadline: Instant) -> Result<Decided, StoreError> {
     let mut asked = FetchedFacts::default();
     let mut merge_sha = None;
     let mut missing = Vec::new();
@@ -75,7 +77,8 @@ pub(super) async fn decide_fully(relay: &Relay, batch: &Batch, observed: &Observ
                         Err(error) => return Ok(unanswered(&error, batch)),
                     },
                 };
-                match start::compare(relay, batch, &head).await {
+                // A comparison that does not end must leave time to cancel the auto-merge.
+                match start::compare(&relay.with_calls_until(deadline), batch, &head).await {
                     // The newer commit may be the merge itself. Only a new look has its facts.
                     Ok(Start::Outdated)
                         if !matches!(observe(&*relay.forge, batch).await.merge_request, MergeRequestState::Opened { .. }) =>

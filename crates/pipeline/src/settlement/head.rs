@@ -132,7 +132,8 @@ async fn all_differ(one: At<'_>, other: At<'_>, paths: &[&str]) -> ForgeResult<b
 /// Whether the rules of order let all members land as they are on the new base. So a hotfix in that base stays.
 async fn keeps_order(relay: &Relay, batch: &Batch, start_sha: &str, members: &Members) -> Result<bool, EffectError> {
     let mut judged = members.clone();
-    let ordered = Box::pin(relay.check_order(Some(batch.id), &project_of(batch), start_sha, &mut judged)).await?;
+    let is_overdue = batch.state().overdue.is_some();
+    let ordered = Box::pin(relay.check_order(Some(batch.id), &project_of(batch), start_sha, &mut judged, is_overdue)).await?;
     Ok(ordered.refused.is_empty() && judged == *members)
 }
 

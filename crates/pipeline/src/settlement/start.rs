@@ -136,6 +136,7 @@ async fn compare_with(relay: &Relay, batch: &Batch, head: &str) -> Result<Start,
     let position = branch::position(&relay.store, &project).await?;
     let has_gap = position.skipped_at >= Some(position.now.plus_us(-GAP_US));
     history.has_gap = has_gap;
+    history.gives_up = batch.state().overdue.is_some();
     let commits = history.list(compared).await?;
     // A replica of the forge can answer with an old head.
     if commits.is_empty() && head != compared && !has_gap {

@@ -101,6 +101,7 @@ async fn changes(relay: &Relay, plan: &Plan, mut members: Members) -> Result<Opt
         places: &places,
         allowed_prefixes: &settings.allowed_prefixes,
         secrets: &settings.secrets,
+        gives_up: false,
     };
     let Draft { base, rendered, .. } = Box::pin(relay.draft(&scope, &start_sha, &mut members)).await?;
     let secrets = SecretFiles::of_batch(&members, &base, &rendered.files, &settings.secrets);

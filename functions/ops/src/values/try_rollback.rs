@@ -133,6 +133,7 @@ async fn trial(
                 places: &places,
                 allowed_prefixes: &settings.allowed_prefixes,
                 secrets: &settings.secrets,
+                gives_up: false,
             };
             refused = Box::pin(relay.check_inherited(&scope, &head, &members)).await?;
         }

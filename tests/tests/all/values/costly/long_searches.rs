@@ -5,12 +5,15 @@ use std::fmt::Debug;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use model::ids::BatchId;
+use local::gitlab::{Fault, FaultEffect, PipelinePlan};
+use model::ids::{BatchId, OperationId};
+use muster_tests::deadline::until;
 use muster_tests::journey::{Journey, stop_at};
 use muster_tests::set;
 use pipeline::forge::timely::Timely;
 use pipeline::forge::*;
 use pipeline::relay::Relay;
+use pipeline::settlement::{Progress, settle};
 use shared::BoxFuture;
 
 use super::incidents::{assert_ends, by_hand, sent, shop, text};
@@ -44,7 +47,15 @@ pipeline::wrap_forge!(Slow);
 
 /// One invocation with time for so many calls. Returns whether the batch is still neither rendered nor given up.
 async fn is_open_after(journey: &Journey, batch: BatchId, calls: u64) -> bool {
-    let forge = Arc::clone(&journey.relay.forge);
+    is_open_with(Arc::clone(&journey.relay.forge), journey, batch, calls).await
+}
+
+/// A new process has no kept answers.
+async fn is_open_in_new_process_after(journey: &Journey, batch: BatchId, calls: u64) -> bool {
+    is_open_with(journey.forge.client(), journey, batch, calls).await
+}
+
+async fn is_open_with(forge: Arc<dyn Forge>, journey: &Journey, batch: BatchId, calls: u64) -> bool {
     let relay = Relay { forge: Arc::new(Slow { last_call: forge.calls() + calls, forge }), ..journey.relay.clone() };
     journey.world.sql("UPDATE outbox SET due_at = CURRENT_TIMESTAMP(6) WHERE batch_id = ?", (batch,)).await;
     relay.drive_batch(batch, Duration::ZERO, stop_at()).await.expect("the database answers");
@@ -96,7 +107,9 @@ async fn a_batch_with_too_many_files_for_one_invocation_is_halved_and_blames_nob
     pipeline::branch::follow_all(&journey.relay).await;
 
     let batch = journey.world.claimed("slow").await;
-    assert!(is_open_after(&journey, batch, 10).await, "the first invocation may have begun late");
+    for _ in 0..2 {
+        assert!(is_open_after(&journey, batch, 10).await);
+    }
     assert!(!is_open_after(&journey, batch, 10).await);
 
     finish(&journey).await;
@@ -107,4 +120,72 @@ async fn a_batch_with_too_many_files_for_one_invocation_is_halved_and_blames_nob
     for build in &builds {
         assert_eq!(journey.status_of(build).await, "MERGED");
     }
+}
+
+/// The first batch ends at its time limit. The second one rejects the build, so that the other request lands.
+async fn assert_is_given_up(journey: &Journey, build: &OperationId, other: &OperationId, calls: u64) {
+    let first = journey.world.claimed("first").await;
+    for _ in 0..7 {
+        assert!(is_open_in_new_process_after(journey, first, calls).await);
+    }
+    journey.world.age_seconds(1_000).await;
+    journey.settle_until(first, Progress::Failed).await;
+
+    let second = journey.world.claimed("second").await;
+    for _ in 0..5 {
+        assert!(is_open_in_new_process_after(journey, second, calls).await);
+    }
+    assert!(!is_open_in_new_process_after(journey, second, calls).await);
+    assert_ends(journey, build, "REJECTED changed_by_others: Muster could not search all commits").await;
+    assert_eq!(journey.status_of(other).await, "MERGED");
+}
+
+/// Returns a build, and a change of another file. People then change another key of the build's file 100 times.
+async fn behind_many_commits() -> (Journey, OperationId, OperationId) {
+    let journey = shop().await;
+    push(&journey, &[("access/apps/cart.yaml", "tag: v1\n")]).await;
+    let build = sent(&journey, job(41, &[("tag", "v41")])).await;
+    let other = sent(&journey, set("cart", &[("tag", "v2")])).await;
+    for number in 0..100 {
+        by_hand(&journey, "main", &text("v40", &format!("r{}", number % 2))).await;
+    }
+    (journey, build, other)
+}
+
+#[tokio::test]
+async fn a_search_that_never_ends_stops_only_its_own_change() {
+    let (journey, build, other) = behind_many_commits().await;
+    pipeline::branch::follow_all(&journey.relay).await;
+    assert_is_given_up(&journey, &build, &other, 40).await;
+}
+
+#[tokio::test]
+async fn a_list_of_the_branch_that_always_fails_stops_only_the_change_that_needs_it() {
+    let (journey, build, other) = behind_many_commits().await;
+    let start = journey.forge.git(&["rev-parse", "main~100"]).expect("a commit");
+    journey.forge.inject(Fault::broken("GET", &format!("ref_name={start}..")).times(1_000));
+    for _ in 0..4 {
+        pipeline::branch::follow_all(&journey.relay).await;
+    }
+    assert_is_given_up(&journey, &build, &other, 1_000).await;
+}
+
+#[tokio::test]
+async fn a_comparison_that_outlasts_its_settlement_cancels_the_auto_merge() {
+    let journey = shop().await;
+    sent(&journey, job(41, &[("tag", "v41")])).await;
+    journey.forge.set_pipeline(PipelinePlan::Hang);
+    let batch = journey.claimed().await;
+    journey.armed(batch).await;
+    by_hand(&journey, "main", &text("hotfix", "one")).await;
+    by_hand(&journey, "main", &text("v40", "one")).await;
+    journey.forge.inject(Fault::new("GET", "/repository/commits?", FaultEffect::Delay { ms: 3_600_000 }).times(1_000));
+
+    // On a slow machine, the time can end before the comparison begins.
+    until("a cancelled auto-merge", async || {
+        let stop_at = Instant::now() + Duration::from_secs(2);
+        let _ = settle(&journey.relay.until(stop_at), batch, Duration::ZERO, stop_at).await.expect("the database answers");
+        (!journey.forge.merge_requests()[0].auto_merge).then_some(())
+    })
+    .await;
 }

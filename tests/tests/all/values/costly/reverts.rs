@@ -134,20 +134,27 @@ async fn push_notes(journey: &Journey, count: usize) {
 }
 
 #[tokio::test]
-async fn a_revert_counts_also_between_two_merges_of_one_branch() {
-    let journey = shop().await;
-    let tag = sent(&journey, job(41, &[("tag", "v41")])).await;
-    let first = by_hand(&journey, "side", &text("v40", "two")).await;
-    merge_side(&journey);
-    by_hand(&journey, "main", &text("hotfix", "two")).await;
-    let revert = by_hand(&journey, "main", &text("v40", "two")).await;
-    push_notes(&journey, 1).await;
-    let second = by_hand(&journey, "side", &text("v40", "three")).await;
-    merge_side(&journey);
-    push_notes(&journey, 14).await;
+async fn a_revert_counts_also_behind_the_second_merge_of_one_branch() {
+    for reverts_first in [true, false] {
+        let journey = shop().await;
+        let tag = sent(&journey, job(41, &[("tag", "v41")])).await;
+        journey.forge.push_as("ben", "side", &[("notes.txt", Some("x"))], "Add notes").await.expect("a push");
+        if !reverts_first {
+            merge_side(&journey);
+        }
+        by_hand(&journey, "main", &text("hotfix", "one")).await;
+        let revert = by_hand(&journey, "main", &text("v40", "one")).await;
+        push_notes(&journey, 1).await;
+        if reverts_first {
+            merge_side(&journey);
+        }
+        let side = by_hand(&journey, "side", &text("v40", "two")).await;
+        merge_side(&journey);
+        push_notes(&journey, 14).await;
 
-    list_only(&journey, &[&second, &first]);
-    assert_ends(&journey, &tag, &format!("REJECTED changed_by_others: commit {revert} by dora")).await;
+        list_only(&journey, &[&side]);
+        assert_ends(&journey, &tag, &format!("REJECTED changed_by_others: commit {revert} by dora")).await;
+    }
 }
 
 /// No list of the file has such a merge. It counts if it is among the newest commits, or if the history of values has it.
@@ -250,4 +257,24 @@ async fn a_cherry_pick_of_a_batch_that_the_branch_has_is_a_commit_by_hand() {
     put_copy(&journey, &first_merge, Some("main"), &trailer);
     assert_ends(&journey, &waiting, "REJECTED changed_by_others").await;
     assert_eq!(file(&journey, SHOP), text("v41", "one"));
+}
+
+#[tokio::test]
+async fn behind_a_thousand_commits_the_history_shows_a_revert_that_the_list_of_its_file_omits() {
+    for (away, end) in [(text("hotfix", "one"), "REJECTED changed_by_others"), (text("v39", "two"), "MERGED")] {
+        let journey = shop().await;
+        assert_ends(&journey, &sent(&journey, job(40, &[("tag", "v39")])).await, "MERGED").await;
+        let tag = sent(&journey, job(41, &[("tag", "v41")])).await;
+        for content in [away, text("v39", "one")] {
+            by_hand(&journey, "main", &content).await;
+            follow_all(&journey.relay).await;
+        }
+        for _ in 0..2 {
+            muster_tests::forge::add_empty_commits(journey.forge.repository(), "main^0", 600);
+            follow_all(&journey.relay).await;
+        }
+
+        list_only(&journey, &[]);
+        assert_ends(&journey, &tag, end).await;
+    }
 }
