@@ -4356,8 +4356,8 @@
 - id: R-since-of-file
   what: "of many commits, those of the file are compared"
   file: crates/pipeline/src/history/line.rs
-  text: "of_file.extend(listed);"
-  replacement: "of_file.extend(listed.into_iter().take(0));"
+  text: "page.into_iter().map"
+  replacement: "page.into_iter().take(0).map"
   killers: [values::costly::reverts::a_revert_counts_also_behind_many_commits]
 
 - id: R-since-newest
@@ -4377,8 +4377,8 @@
 - id: R-since-full-page
   what: "behind a full page of the file, each commit is compared"
   file: crates/pipeline/src/history/line.rs
-  text: "listed.len() >= PAGE_MIN"
-  replacement: "listed.len() > usize::MAX - PAGE_MIN"
+  text: "page.len() >= PAGE_MIN"
+  replacement: "page.len() > usize::MAX - PAGE_MIN"
   killers: [values::costly::reverts::a_revert_counts_also_behind_a_full_page_of_its_file]
 
 - id: R-since-fork
@@ -4450,6 +4450,41 @@
   text: "&relay.with_calls_until(deadline)"
   replacement: "&relay.until(deadline)"
   killers: [values::costly::long_searches::a_comparison_that_outlasts_its_settlement_cancels_the_auto_merge]
+
+- id: R-file-order
+  what: "a commit of the file behind an old one needs the list of the branch"
+  file: crates/pipeline/src/history/file_commits.rs
+  text: "has_doubt ||"
+  replacement: "has_doubt && false ||"
+  killers: [values::costly::reverts::a_revert_counts_also_behind_a_commit_with_an_old_date]
+
+- id: R-file-dates
+  what: "a page of the file that ends before the line needs the list of the branch"
+  file: crates/pipeline/src/history/file_commits.rs
+  text: "self.cut_at.is_some() &&"
+  replacement: "false &&"
+  killers: [values::costly::reverts::a_revert_counts_also_behind_a_commit_with_an_old_date]
+
+- id: R-since-pull
+  what: "the message of a merge says which parent was the branch"
+  file: crates/pipeline/src/past/commits.rs
+  text: "merges_branch(&commit.message, branch)"
+  replacement: "merges_branch(&commit.message, &branch[1..])"
+  killers: [values::costly::reverts::the_message_of_a_merge_says_which_parent_was_the_branch]
+
+- id: S-late-missing
+  what: "a late merge does not merge a member whose change it lacks"
+  file: shared/src/transactions/settle/reconcile_late_merge.rs
+  text: "!self.missing.contains(&member.operation)"
+  replacement: "!self.missing[..0].contains(&member.operation)"
+  killers: [sweep::branches::costly::late_merges::a_late_merge_with_another_value_merges_only_the_requests_that_it_brings]
+
+- id: R-since-side
+  what: "in a cut list, a merged branch does not count as the line"
+  file: crates/pipeline/src/history/line.rs
+  text: "self.cut_at.is_some() &&"
+  replacement: "false &&"
+  killers: [values::costly::reverts::a_branch_from_the_noted_head_hides_no_revert_behind_a_thousand_commits]
 
 - id: R-since-disarm
   what: "a batch that may not fit loses its auto-merge"

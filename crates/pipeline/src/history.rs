@@ -25,8 +25,9 @@ use shared::store::Store;
 
 use self::batches::MergedBatch;
 use self::file_commits::OfFile;
+use self::line::Page;
 use crate::forge::{Commit, Forge, ForgeError, ForgeResult, ProjectRef};
-use crate::past::{Commits, Contents};
+use crate::past::{Commits, Contents, NewCommits};
 use crate::relay::Relay;
 
 /// So many commits can be compared in one invocation.
@@ -77,7 +78,7 @@ pub struct History<'h> {
     /// The commits that follow those in `starts`.
     commits: BTreeMap<String, Commit>,
     starts: BTreeSet<String>,
-    /// The length of a list that has ended before its start. A list from another start would have no other commits.
+    /// The length of the last list, if it has ended before its start. A list from another start would have no other commits.
     cut_at: Option<usize>,
     contents: Contents<'h>,
     /// By path and blob id. So a text is parsed once for all changes.
@@ -87,9 +88,9 @@ pub struct History<'h> {
     /// Whether the target branch still contains this commit.
     on_target: BTreeMap<String, bool>,
     /// By a commit and the present path of a file: the later commits of that file.
-    file_commits: BTreeMap<(String, String), Vec<Commit>>,
-    /// By a path: the ids of its newest commits.
-    newest_of_path: BTreeMap<String, Vec<String>>,
+    file_commits: BTreeMap<(String, String), NewCommits>,
+    /// By a path: the ids and dates of its newest commits.
+    newest_of_path: BTreeMap<String, Page>,
     /// The forge has failed to list a path. That can take long in a large repository, so no other path is tried.
     has_failed_path: bool,
     /// By the present path of a file: its moves, the oldest first.

@@ -22,9 +22,18 @@ pub async fn commits_from(head: At<'_>, since: &str) -> ForgeResult<BTreeSet<Str
     Ok(ids)
 }
 
-/// The commits of a file that the head contains and `other` does not, the newest first for each of its paths.
-/// Also says whether both contain a commit of this file.
-pub async fn new_commits_of_file(head: At<'_>, other: &str, paths: &[&str]) -> ForgeResult<(Vec<Commit>, bool)> {
+/// The commits of a file that the head contains, and another commit does not.
+#[derive(Clone, Default)]
+pub struct NewCommits {
+    /// The newest first, for each path of the file.
+    pub commits: Vec<Commit>,
+    /// Both contain a commit of this file.
+    pub has_common: bool,
+    /// A listed commit is left out, because it may be new or old.
+    pub has_doubt: bool,
+}
+
+pub async fn new_commits_of_file(head: At<'_>, other: &str, paths: &[&str]) -> ForgeResult<NewCommits> {
     // The list of a new path can go on with the commits of an old one.
     let mut common = BTreeSet::new();
     for path in paths {
@@ -32,16 +41,16 @@ pub async fn new_commits_of_file(head: At<'_>, other: &str, paths: &[&str]) -> F
         common.extend(listed.into_iter().map(|commit| commit.id));
     }
 
-    let mut new = Vec::new();
-    let mut has_common = false;
+    let mut new = NewCommits::default();
     for path in paths {
         let mut listed = head.forge.commits_of_file(head.project, head.commit, path, FILE_COMMITS_MAX).await?;
         // The order is by date, so both kinds alternate after a merge. Behind the last common commit, the other list may have ended.
         if let Some(last_common) = listed.iter().rposition(|commit| common.contains(&commit.id)) {
+            new.has_doubt |= last_common + 1 < listed.len();
+            new.has_common = true;
             listed.truncate(last_common);
-            has_common = true;
         }
-        new.extend(listed.into_iter().filter(|commit| !common.contains(&commit.id)));
+        new.commits.extend(listed.into_iter().filter(|commit| !common.contains(&commit.id)));
     }
-    Ok((new, has_common))
+    Ok(new)
 }

@@ -37,13 +37,15 @@ use shared::transactions::settle::begin_fail::BeginFail;
 use shared::transactions::settle::block::Block;
 use shared::transactions::settle::fail::Fail;
 use shared::transactions::settle::reconcile_late_merge::{ReconcileLateMerge, ReconcileLateMergeOutcome};
+use shared::transactions::settle::record_render::Expelled;
 use shared::transactions::settle::succeed::{Missing, Succeed};
 use shared::{BoxFuture, StoreError};
 
 use crate::forge::{Forge, ForgeWords, MrFacts, MrState, Rerun};
 use crate::relay::{Relay, begin_fail, project_of, signature};
 use deciding::{Decided, decide_fully};
-pub use look::{Held, Look, carried, held_now, landed_as, look, merge_request_of};
+pub(crate) use look::landed;
+pub use look::{Asker, Held, Landed, Look, carried, held_now, landed_as, look, merge_request_of};
 use look::{Observed, observe, report};
 use waiting::wait;
 
@@ -166,7 +168,7 @@ async fn act(relay: &Relay, batch: &Batch, observed: &Observed, decided: Decided
         },
         Next::Ended => return Ok(Step::Ended(Progress::Ended)),
         Next::LateMerge => {
-            reconcile(store, batch, decided.merge_sha.unwrap_or_default()).await?;
+            reconcile(store, batch, decided.merge_sha.unwrap_or_default(), &decided.missing).await?;
             moved_files::carry(relay, batch, decided.moves).await?;
             return Ok(Step::Flipped(Some(Progress::Ended)));
         }
@@ -278,11 +280,15 @@ pub(crate) async fn pause(store: &Store, batch: &Batch) -> Result<(), StoreError
 }
 
 /// Brings the members of a failed batch that is on the target branch to MERGED. Raises an alarm, because a person
-/// merged it after Muster had given it up.
-pub async fn reconcile(store: &Store, batch: &Batch, merge_sha: String) -> Result<(), StoreError> {
+/// merged it after Muster had given it up. The `missing` members keep their states.
+pub async fn reconcile(store: &Store, batch: &Batch, merge_sha: String, missing: &[Expelled]) -> Result<(), StoreError> {
     tracing::error!(event = "alarm", alarm = "late_merge", batch = %batch.id, merge_sha);
     implied::revoke_again(store, batch).await?;
-    let transaction = ReconcileLateMerge { batch: batch.id, by: signature("late_merge"), merge_sha };
+    if !missing.is_empty() {
+        tracing::error!(event = "alarm", alarm = "merged_other_content", batch = %batch.id, members = missing.len());
+    }
+    let missing = missing.iter().map(|member| member.operation.clone()).collect();
+    let transaction = ReconcileLateMerge { batch: batch.id, by: signature("late_merge"), merge_sha, missing };
     let outcome = store.run(&transaction).await?;
     if !matches!(outcome, ReconcileLateMergeOutcome::Reconciled { .. } | ReconcileLateMergeOutcome::Known) {
         tracing::warn!(event = "late_merge_not_reconciled", batch = %batch.id, ?outcome);

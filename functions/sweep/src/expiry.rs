@@ -3,13 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
+use model::decide::settle::settlement::OnTarget;
 use model::ids::{BatchId, OperationId, Principal, RequestKey, SubjectId, TargetKey};
 use model::request::{Earlier, Request};
 use model::state::OperationStatus;
 use pipeline::accesses::rejected_end::edited_persons;
 use pipeline::branch::late_merges;
-use pipeline::forge::Containment;
 use pipeline::relay::{EffectError, Relay};
+use pipeline::settlement::{Asker, Landed};
 use shared::StoreError;
 use shared::read::settle::{batch, failed};
 use shared::read::sweep::expiry::{self, AtEnd, ExpiredAccess, FailedAttempts};
@@ -190,10 +191,12 @@ async fn close_withdrawn(
         report.problems.push(format!("the batch {id} of the FAILED request {operation} does not exist; run the audit"));
         return Ok(Handled::Left);
     };
-    match late_merges::look_for(relay, &batch).await {
-        Ok(Containment::No) => {}
-        Ok(Containment::Yes { .. }) => return Ok(if failed_still(relay, &operation).await? { Handled::Left } else { Handled::Gone }),
-        Ok(Containment::OtherContent { commit, .. }) => {
+    match late_merges::look_for(relay, &batch, Asker::Other).await {
+        Ok(Landed { commit: None, .. }) => {}
+        Ok(Landed { on_target: OnTarget::Yes, missing, .. }) if missing.iter().all(|member| member.operation != operation) => {
+            return Ok(if failed_still(relay, &operation).await? { Handled::Left } else { Handled::Gone });
+        }
+        Ok(Landed { commit: Some(commit), .. }) => {
             let problem = format!("{operation} is FAILED, but commit {commit} on the target branch has its token and different content");
             report.problems.push(problem);
             return Ok(Handled::Left);

@@ -185,7 +185,9 @@ impl Command {
             Self::Unblock => spawned(store, Unblock { batch }),
             Self::WithdrawMember => spawned(store, withdraw(&cast.member)),
             Self::WithdrawWaiting => spawned(store, withdraw(&cast.waiting)),
-            Self::LateMerge => spawned(store, ReconcileLateMerge { batch, by: by.to_owned(), merge_sha: "b".repeat(40) }),
+            Self::LateMerge => {
+                spawned(store, ReconcileLateMerge { batch, by: by.to_owned(), merge_sha: "b".repeat(40), missing: Vec::new() })
+            }
             Self::Recover | Self::RecoverValue | Self::RecoverRejected => spawned(store, recover(cast, RecoverTo::Waiting)),
             // Ordered by an operator, because a merge without a batch needs an operator's signature.
             Self::RecoverClosing | Self::RecoverMerging => {

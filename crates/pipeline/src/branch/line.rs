@@ -24,7 +24,7 @@ pub(super) struct Step {
 impl<'m> Line<'m> {
     pub fn of(moved: &'m Moved<'_>) -> Self {
         let listed = Commits::of(&moved.commits);
-        let to_position = moved.from.and_then(|from| listed.former_heads(&moved.merges(), moved.head, from));
+        let to_position = moved.from.and_then(|from| listed.former_heads(&moved.project.target_branch, &moved.merges(), moved.head, from));
         let mut ids = to_position.unwrap_or_else(|| listed.first_parents(moved.head));
 
         let start = ids.pop().unwrap_or(moved.head);

@@ -5,7 +5,7 @@ use model::request::Change;
 use super::{Changer, History};
 use crate::forge::trailer::carries;
 use crate::forge::{Commit, ForgeResult};
-use crate::past::{FILE_COMMITS_MAX, new_commits_of_file};
+use crate::past::{Commits, FILE_COMMITS_MAX, NewCommits, new_commits_of_file};
 
 /// What the commits of a file say about the places of a change.
 pub(super) enum OfFile {
@@ -25,7 +25,7 @@ impl History<'_> {
             return Ok(OfFile::Unchanged);
         }
 
-        let commits = self.commits_of_file(since, path).await?;
+        let NewCommits { commits, has_doubt, .. } = self.commits_of_file(since, path).await?;
         // Each listed commit may have come with a merge that hides others.
         let may_lack = if self.forge.features().simplifies_history { !commits.is_empty() } else { commits.len() >= FILE_COMMITS_MAX };
         for commit in commits {
@@ -33,13 +33,20 @@ impl History<'_> {
                 return Ok(OfFile::Changed(Changer::Commit { id: commit.id, author: commit.author, committed_at: commit.committed_at }));
             }
         }
-        Ok(if may_lack { OfFile::Doubtful } else { OfFile::Unchanged })
+        let is_doubtful = may_lack || has_doubt || self.may_end_early(path).await?;
+        Ok(if is_doubtful { OfFile::Doubtful } else { OfFile::Unchanged })
     }
 
-    async fn commits_of_file(&mut self, since: &str, path: &str) -> ForgeResult<Vec<Commit>> {
+    /// Whether the page of the file may end before a commit of the part of the line that is listed.
+    async fn may_end_early(&mut self, path: &str) -> ForgeResult<bool> {
+        let line = Vec::from_iter(Commits::of(self.commits.values()).first_parents(self.head).into_iter().map(str::to_owned));
+        Ok(self.cut_at.is_some() && self.changes_in(&line, path).await?.is_none())
+    }
+
+    async fn commits_of_file(&mut self, since: &str, path: &str) -> ForgeResult<NewCommits> {
         let key = (since.to_owned(), path.to_owned());
         if !self.file_commits.contains_key(&key) {
-            let (commits, _) = new_commits_of_file(self.project.at(self.forge, self.head), since, &self.paths_of(path)).await?;
+            let commits = new_commits_of_file(self.project.at(self.forge, self.head), since, &self.paths_of(path)).await?;
             self.file_commits.insert(key.clone(), commits);
         }
         Ok(self.file_commits[&key].clone())

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use model::moment::Moment;
+
 use super::History;
 use crate::forge::{ForgeError, ForgeResult};
 use crate::past::{Commits, FILE_COMMITS_MAX};
@@ -11,12 +13,17 @@ const SINGLE_COMMITS_MAX: usize = 10;
 /// Each forge gives at least so many commits of a path in one call. A shorter list is complete.
 const PAGE_MIN: usize = 30;
 
+pub(super) type Page = Vec<(String, Option<Moment>)>;
+
 impl History<'_> {
     /// The commits from the head back to `since`. `None`: the listed commits do not lead there.
     pub(super) fn line_to(&mut self, since: &str) -> Option<Vec<String>> {
         let line = self.lines.entry(since.to_owned()).or_insert_with(|| {
-            let line = Commits::of(self.commits.values()).former_heads(&self.known, self.head, since)?;
-            Some(line.into_iter().map(str::to_owned).collect())
+            let listed = Commits::of(self.commits.values());
+            let line = listed.former_heads(&self.project.target_branch, &self.known, self.head, since)?;
+            // In a cut list, a merged branch can lead to `since`, while the commits of the line are missing.
+            let may_be_side = self.cut_at.is_some() && listed.get(since).is_none() && line != listed.first_parents(self.head);
+            (!may_be_side).then(|| line.into_iter().map(str::to_owned).collect())
         });
         line.clone()
     }
@@ -28,7 +35,8 @@ impl History<'_> {
         let of_others: Vec<usize> = (0..end).filter(|position| !self.ours.contains(&line[*position])).collect();
         // The list of a file costs a call too, so it helps only if there are more commits than files.
         let are_many = of_others.len() > SINGLE_COMMITS_MAX + self.edits.len();
-        let changing = if are_many { self.changing_positions(line, path).await? } else { None };
+        let of_file = if are_many { self.changes_in(line, path).await? } else { None };
+        let changing = of_file.map(|of_file| bringing(line, &Commits::of(self.commits.values()), &of_file));
 
         let mut positions = BTreeSet::from([end]);
         for (number, position) in of_others.into_iter().enumerate() {
@@ -41,25 +49,31 @@ impl History<'_> {
         Ok(positions)
     }
 
-    /// `None`: each commit may have changed the file.
-    async fn changing_positions(&mut self, line: &[String], path: &str) -> ForgeResult<Option<BTreeSet<usize>>> {
+    /// The newest commits of the file. `None`: they may lack one of the line.
+    pub(super) async fn changes_in(&mut self, line: &[String], path: &str) -> ForgeResult<Option<BTreeSet<String>>> {
+        let oldest_of_line = line.iter().filter_map(|id| self.commits.get(id)).map(|commit| commit.committed_at).min().flatten();
+
         let mut of_file = BTreeSet::new();
         for listed_path in Vec::from_iter(self.paths_of(path).into_iter().map(str::to_owned)) {
-            let Some(listed) = self.newest_commits_of(&listed_path).await? else { return Ok(None) };
-            // The page has ended before the start of the line.
-            if listed.len() >= PAGE_MIN && listed.iter().all(|id| self.commits.contains_key(id)) {
+            let Some(page) = self.newest_commits_of(&listed_path).await? else { return Ok(None) };
+            // Git lists by date. So a commit with an old date, and all behind it, can follow commits that are older than the line.
+            let is_beyond_line = |(_, date): &(String, Option<Moment>)| date.is_some() && *date < oldest_of_line;
+            if page.len() >= PAGE_MIN && !page.iter().any(is_beyond_line) {
                 return Ok(None);
             }
-            of_file.extend(listed);
+            of_file.extend(page.into_iter().map(|(id, _)| id));
         }
-        Ok(Some(bringing(line, &Commits::of(self.commits.values()), &of_file)))
+        Ok(Some(of_file))
     }
 
     /// `None`: the forge does not list them.
-    async fn newest_commits_of(&mut self, path: &str) -> ForgeResult<Option<Vec<String>>> {
+    async fn newest_commits_of(&mut self, path: &str) -> ForgeResult<Option<Page>> {
         if !self.newest_of_path.contains_key(path) && !self.has_failed_path {
             match self.forge.commits_of_file(self.project, self.head, path, FILE_COMMITS_MAX).await {
-                Ok(listed) => drop(self.newest_of_path.insert(path.to_owned(), listed.into_iter().map(|commit| commit.id).collect())),
+                Ok(listed) => {
+                    let page = listed.into_iter().map(|commit| (commit.id, commit.committed_at)).collect();
+                    self.newest_of_path.insert(path.to_owned(), page);
+                }
                 Err(ForgeError::Unreachable { .. } | ForgeError::Unexpected { .. }) => self.has_failed_path = true,
                 Err(error) => return Err(error),
             }

@@ -47,9 +47,7 @@ impl History<'_> {
     }
 
     fn add(&mut self, listed: Vec<Commit>, most: usize) {
-        if listed.len() >= most {
-            self.cut_at = Some(listed.len());
-        }
+        self.cut_at = (listed.len() >= most).then_some(listed.len());
         self.commits.extend(listed.into_iter().map(|commit| (commit.id.clone(), commit)));
         self.look_below_heads();
     }

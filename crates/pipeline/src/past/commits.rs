@@ -64,8 +64,8 @@ impl<'c> Commits<'c> {
     /// The commits from `head` back to `since`. `None`: the listed commits do not lead there.
     ///
     /// A merge by `git pull` has the target branch as its second parent. So the line is the way with the most commits that are `known` to
-    /// have been on the branch. Among equal ways, it takes first parents.
-    pub fn former_heads(&self, known: &BTreeSet<String>, head: &'c str, since: &'c str) -> Option<Vec<&'c str>> {
+    /// have been on the branch. Among equal ways, it takes first parents, unless the message of a merge says that it merges `branch`.
+    pub fn former_heads(&self, branch: &str, known: &BTreeSet<String>, head: &'c str, since: &'c str) -> Option<Vec<&'c str>> {
         // For each commit: the known commits on its best way to `since`. `None`: there is no way.
         let mut scores = BTreeMap::from([(since, Some(0))]);
         let mut open = vec![head];
@@ -84,9 +84,24 @@ impl<'c> Commits<'c> {
         let mut line = vec![head];
         let mut tip = head;
         while tip != since {
-            tip = self.parents(tip).rev().max_by_key(|parent| scores[parent])?;
+            let mut parents: Vec<&str> = self.parents(tip).collect();
+            // The last of equal parents wins.
+            if !self.get(tip).is_some_and(|commit| merges_branch(&commit.message, branch)) {
+                parents.reverse();
+            }
+            tip = parents.into_iter().max_by_key(|parent| scores[parent])?;
             line.push(tip);
         }
         Some(line)
     }
+}
+
+/// Whether this is Git's message for a merge of `branch` into a checkout or into another branch.
+fn merges_branch(message: &str, branch: &str) -> bool {
+    let title = message.lines().next().unwrap_or_default();
+    // GitLab writes this for a merge request from the same branch of a fork.
+    if title.ends_with(&format!("into '{branch}'")) {
+        return false;
+    }
+    title.starts_with(&format!("Merge branch '{branch}'")) || title.starts_with(&format!("Merge remote-tracking branch 'origin/{branch}'"))
 }

@@ -124,7 +124,7 @@ pub struct Look {
 
 /// Git's answer.
 #[derive(Debug, Clone)]
-pub(super) struct Landed {
+pub struct Landed {
     pub on_target: OnTarget,
     /// As in [`Look`].
     pub commit: Option<String>,
@@ -154,35 +154,7 @@ pub fn look<'a>(relay: &'a Relay, batch: &'a Batch) -> BoxFuture<'a, Result<Look
 }
 
 pub(super) async fn ask_target(relay: &Relay, batch: &Batch, facts: Option<&MrFacts>) -> Result<Landed, StoreError> {
-    // A batch without a start never had a commit.
-    let Some(start_sha) = &batch.start_sha else { return Ok(Landed::without_commit(OnTarget::No)) };
-    let mut members = members(&relay.store, batch).await?;
-    let carried = carried_by(batch, start_sha, facts, &members);
-    let project = project_of(batch);
-    let prepared = Box::pin(crate::rollback::prepare_comparison(relay, &batch.partition, &project, &mut members)).await?;
-    let landed = async {
-        let (commit, is_exact) = match relay.forge.target_contains(&project, &carried).await? {
-            Containment::No => return Ok(Landed::without_commit(OnTarget::No)),
-            Containment::Yes { commit } => {
-                (commit, members.iter().all(|(_, change)| change.all_edits().next().is_none() && change.wish().is_none()))
-            }
-            Containment::OtherContent { commit, .. } => (commit, false),
-        };
-        let Checked { missing, moves } = if is_exact {
-            Checked::default()
-        } else {
-            prepared?;
-            moved_files::check(relay, batch, &commit, &members, Judged::AsRendered).await?
-        };
-        if !missing.is_empty() {
-            // The log does not contain the paths, because they contain names of people.
-            tracing::warn!(event = "other_content", batch = %batch.id, commit, members = missing.len());
-        }
-        // If no member's change is there as rendered, the merge itself is wrong.
-        let on_target = if !missing.is_empty() && missing.len() == members.len() { OnTarget::OtherContent } else { OnTarget::Yes };
-        Ok::<_, EffectError>(Landed { on_target, commit: Some(commit), missing, moves })
-    };
-    match landed.await {
+    match landed(relay, batch, facts, Asker::Other).await {
         Ok(landed) => Ok(landed),
         Err(EffectError::Store(error)) => Err(error),
         Err(EffectError::Forge(error)) => {
@@ -190,6 +162,46 @@ pub(super) async fn ask_target(relay: &Relay, batch: &Batch, facts: Option<&MrFa
             Ok(Landed::without_commit(OnTarget::Unknown))
         }
     }
+}
+
+/// Who asks Git about a batch.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Asker {
+    /// The reader of the branch has not stored its moves yet, and must not start another read.
+    Reader,
+    Other,
+}
+
+pub(crate) async fn landed(relay: &Relay, batch: &Batch, facts: Option<&MrFacts>, asker: Asker) -> Result<Landed, EffectError> {
+    // A batch without a start never had a commit.
+    let Some(start_sha) = &batch.start_sha else { return Ok(Landed::without_commit(OnTarget::No)) };
+    let mut members = members(&relay.store, batch).await?;
+    let carried = carried_by(batch, start_sha, facts, &members);
+    let project = project_of(batch);
+    let prepared = Box::pin(crate::rollback::prepare_comparison(relay, &batch.partition, &project, &mut members)).await?;
+    let (commit, is_exact) = match relay.forge.target_contains(&project, &carried).await? {
+        Containment::No => return Ok(Landed::without_commit(OnTarget::No)),
+        Containment::Yes { commit } => {
+            (commit, members.iter().all(|(_, change)| change.all_edits().next().is_none() && change.wish().is_none()))
+        }
+        Containment::OtherContent { commit, .. } => (commit, false),
+    };
+    let Checked { missing, moves } = if is_exact {
+        Checked::default()
+    } else {
+        prepared?;
+        match asker {
+            Asker::Reader => Box::pin(moved_files::check_unmoved(relay, batch, &commit, &members)).await?,
+            Asker::Other => moved_files::check(relay, batch, &commit, &members, Judged::AsRendered).await?,
+        }
+    };
+    if !missing.is_empty() {
+        // The log does not contain the paths, because they contain names of people.
+        tracing::warn!(event = "other_content", batch = %batch.id, commit, members = missing.len());
+    }
+    // If no member's change is there as rendered, the merge itself is wrong.
+    let on_target = if !missing.is_empty() && missing.len() == members.len() { OnTarget::OtherContent } else { OnTarget::Yes };
+    Ok(Landed { on_target, commit: Some(commit), missing, moves })
 }
 
 /// The state of a batch's changes on the target branch now.

@@ -6,6 +6,7 @@ use model::decide::claim::render::{Expelled, Members};
 use model::decide::settle::landed::Judged;
 use model::files::BaseFiles;
 use model::request::Change;
+use places::Places;
 use shared::read::moves::FileMove;
 use shared::read::settle::batch::Batch;
 use shared::{BoxFuture, StoreError};
@@ -15,7 +16,7 @@ use super::replaced_files;
 use crate::branch;
 use crate::branch::moves::{Needed, carry_left_holds};
 use crate::contents::{at_paths, base, missing, read_texts};
-use crate::forge::At;
+use crate::forge::{At, ForgeError, ForgeResult};
 use crate::relay::{EffectError, Relay, project_of};
 use crate::sources::paths_of;
 
@@ -64,13 +65,9 @@ pub fn check<'a>(
             return Ok(checked);
         }
 
-        let changes: Vec<&Change> = members.iter().map(|(_, change)| change).collect();
-        let paths = Vec::from_iter(paths_of(&places, &changes));
-        let before = at_paths(At { commit: start, ..at }, &paths).await?;
-        let after = at_paths(at, &paths).await?;
-        let gone: BTreeSet<&str> = before.keys().filter(|path| !after.contains_key(*path)).map(String::as_str).collect();
+        let gone = gone_files(At { commit: start, ..at }, at, &places, members).await?;
         if !gone.is_empty() {
-            checked.moves = Box::pin(add_moved_files(relay, at, &gone, &mut now)).await?;
+            checked.moves = Box::pin(add_moved_files(relay, at, &gone.iter().map(String::as_str).collect(), &mut now)).await?;
             checked.missing = missing(at, start, &places, members, judged, now).await?;
         }
 
@@ -82,6 +79,29 @@ pub fn check<'a>(
         }
         Ok(checked)
     })
+}
+
+/// As [`check`], but it does not read the branch. It fails if a file of the batch may have moved.
+pub(super) async fn check_unmoved(relay: &Relay, batch: &Batch, commit: &str, members: &Members) -> ForgeResult<Checked> {
+    let project = project_of(batch);
+    let at = project.at(&*relay.forge, commit);
+    let start = batch.start_sha.as_deref().unwrap_or(commit);
+    let places = batch.layout.places();
+
+    let missing = missing(at, start, &places, members, Judged::AsRendered, base(at, &places, members).await?).await?;
+    if !missing.is_empty() && !gone_files(At { commit: start, ..at }, at, &places, members).await?.is_empty() {
+        return Err(ForgeError::Unread { commit: commit.to_owned(), why: "a file of the batch may have moved".to_owned() });
+    }
+    Ok(Checked { missing, moves: Moves::default() })
+}
+
+/// The files of the members that only the first commit has.
+async fn gone_files(before: At<'_>, after: At<'_>, places: &Places, members: &Members) -> ForgeResult<BTreeSet<String>> {
+    let changes: Vec<&Change> = members.iter().map(|(_, change)| change).collect();
+    let paths = Vec::from_iter(paths_of(places, &changes));
+    let old = at_paths(before, &paths).await?;
+    let new = at_paths(after, &paths).await?;
+    Ok(old.into_keys().filter(|path| !new.contains_key(path)).collect())
 }
 
 /// Puts each file that has moved at its earlier path.
@@ -103,7 +123,7 @@ async fn add_moved_files(relay: &Relay, at: At<'_>, gone: &BTreeSet<&str>, files
 }
 
 /// The holds, the numbers and the history of the batch follow these moves. Returns whether that is done.
-pub(super) async fn carry(relay: &Relay, batch: &Batch, moves: Moves) -> Result<bool, StoreError> {
+pub(crate) async fn carry(relay: &Relay, batch: &Batch, moves: Moves) -> Result<bool, StoreError> {
     match Box::pin(branch::moves::carry_batch(relay, &project_of(batch), moves.all, batch.id, moves.last_before_merge)).await {
         Ok(()) => Ok(true),
         Err(EffectError::Store(error)) => Err(error),

@@ -1,7 +1,8 @@
 //! Corrects a FAILED batch that was merged nevertheless.
 //!
-//! The batch stays FAILED and stores when it was found merged. Each member becomes MERGED from any state, unless it is in a later batch or
-//! was merged by one. Its access follows if the member is still the last request for it, and takes its seat again even above the capacity.
+//! The batch stays FAILED and stores when it was found merged. Each member becomes MERGED from any state, unless it is `missing`, is in a later
+//! batch, or was merged by one. Its access follows if the member is still the last request for it, and takes its seat again even above the
+//! capacity.
 //!
 //! Guards: the batch is FAILED and not yet found merged; each row in the state and version read.
 //! Refusals: `Known`, `NotFailed`, `UnknownBatch`.
@@ -28,6 +29,8 @@ pub struct ReconcileLateMerge {
     pub by: String,
     /// The commit by which it is on the target branch.
     pub merge_sha: String,
+    /// The members whose changes that commit lacks.
+    pub missing: Vec<OperationId>,
 }
 
 outcomes! {
@@ -159,7 +162,8 @@ impl Guarded for ReconcileLateMerge {
             });
         }
         let batch = row.after_write();
-        let members = tx.rows::<GoneMember>(READ_GONE_MEMBERS, (self.batch,)).await?;
+        let mut members = tx.rows::<GoneMember>(READ_GONE_MEMBERS, (self.batch,)).await?;
+        members.retain(|member| !self.missing.contains(&member.operation));
         if !merge_operations(tx, self.batch, &members).await? || !self.move_bindings(tx, &members).await? {
             return rerun(ReconcileLateMergeOutcome::Preempted);
         }

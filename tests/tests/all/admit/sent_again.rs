@@ -71,7 +71,7 @@ async fn one_call_can_replace_several_failed_grants() {
 async fn a_late_merge_of_a_failed_grant_does_not_change_the_new_one() {
     let (world, failed, batch) = with_failed_grant().await;
     let again = world.admitted(grant("alice", "db")).await;
-    let late = ReconcileLateMerge { batch, by: "sweep".to_owned(), merge_sha: "b".repeat(40) };
+    let late = ReconcileLateMerge { batch, by: "sweep".to_owned(), merge_sha: "b".repeat(40), missing: Vec::new() };
     assert_eq!(world.run(&late).await, ReconcileLateMergeOutcome::Reconciled { members: 1 });
     assert_eq!(state(&world, &failed).await, "MERGED late_merge is replaced");
     assert_eq!(state(&world, &again).await, "WAITING holds");

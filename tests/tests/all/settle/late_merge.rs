@@ -10,7 +10,7 @@ use shared::transactions::settle::reconcile_late_merge::{ReconcileLateMerge, Rec
 use shared::transactions::settle::record_render::{Expelled, RecordRender, RecordRenderOutcome};
 
 fn late_merge(batch: BatchId) -> ReconcileLateMerge {
-    ReconcileLateMerge { batch, by: "sweep-1".to_owned(), merge_sha: "b".repeat(40) }
+    ReconcileLateMerge { batch, by: "sweep-1".to_owned(), merge_sha: "b".repeat(40), missing: Vec::new() }
 }
 
 async fn failed(world: &World, batch: BatchId, cause: FailCause) {

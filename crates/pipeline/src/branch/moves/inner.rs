@@ -12,7 +12,7 @@ use model::state::MoveEvidence;
 use super::texts::File;
 use super::{COMPARED_TEXTS_MAX, Comparison, Search};
 use crate::forge::{FileDifference, ForgeResult};
-use crate::past::new_commits_of_file;
+use crate::past::{NewCommits, new_commits_of_file};
 use crate::relay::EffectError;
 
 /// For one comparison, Muster follows so many files of each end, and searches so many commits.
@@ -136,7 +136,8 @@ impl Search<'_> {
         let mut origin = Origin { commit: head.to_owned(), file: file.clone() };
         'paths: loop {
             let path = origin.file.0.clone();
-            let (own, has_common) = new_commits_of_file(self.project.at(&*self.relay.forge, &origin.commit), other, &[&path]).await?;
+            let NewCommits { commits: own, has_common, .. } =
+                new_commits_of_file(self.project.at(&*self.relay.forge, &origin.commit), other, &[&path]).await?;
             for commit in own {
                 let parent = match &commit.parents[..] {
                     [] => return Ok(None),

@@ -6,11 +6,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
+use model::decide::settle::settlement::OnTarget;
 use model::ids::{BRANCH_ROOT, BatchId, PartitionKey, parse_branch};
 use pipeline::branch;
 use pipeline::forge::{Containment, ForgeError, MrFacts, MrState, ProjectRef};
 use pipeline::relay::{EffectError, Relay, project_of};
-use pipeline::settlement::carried;
+use pipeline::settlement::{self, carried};
 use shared::StoreError;
 use shared::read::admit::rewritten::{ACCEPTED, is_recorded};
 use shared::read::operate::landed::{Landed, landed};
@@ -182,6 +183,8 @@ async fn settled(relay: &Relay, batch: &Batch, one: &Landed, seen: &mut Seen) ->
         (true, Containment::Yes { .. }) | (false, Containment::No) => {}
         // The person who ended the batch has decided about the other content.
         (false, Containment::OtherContent { .. }) => {}
+        // Git's answer covers only whole files.
+        (false, Containment::Yes { .. }) if settlement::look(relay, batch).await?.on_target != OnTarget::Yes => {}
         (true, Containment::No | Containment::OtherContent { .. }) | (false, Containment::Yes { .. }) => {
             seen.found(Rule::OnTarget, batch.id, batch.id.to_string());
             if one.on_target {

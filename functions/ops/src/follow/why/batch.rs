@@ -38,7 +38,10 @@ pub(super) async fn why(relay: &Relay, id: BatchId) -> Result<Option<Why>, Store
         batch_code: Some(why.code.clone()),
         cause: batch.code.clone(),
         message: batch.message.clone(),
-        note: batch.late_merged_at.is_some().then(|| "Muster found it on the target branch later, so its requests are MERGED".to_owned()),
+        note: batch
+            .late_merged_at
+            .is_some()
+            .then(|| "Muster found it on the target branch later, so each request that it has brought is MERGED".to_owned()),
         ..WhyFacts::default()
     };
     Ok(Some(Why { status: batch.status.to_string(), facts: Some(facts), pending: pending(store, id).await?, ..why }))
@@ -50,7 +53,7 @@ fn outcome(batch: &BatchAnswer) -> String {
     if batch.status == BatchStatus::Succeeded {
         return format!("batch {id} has succeeded{}", cause.map_or(String::new(), |_| format!(", {}", cause_of(cause, None))));
     }
-    let late = |at| format!("; at {at} Muster found it on the target branch after all, so its requests are MERGED");
+    let late = |at| format!("; at {at} Muster found it on the target branch after all, so each request that it has brought is MERGED");
     let late = batch.late_merged_at.as_ref().map(late).unwrap_or_default();
     format!("batch {id} has failed, {}{late}", cause_of(cause, batch.message.as_deref()))
 }

@@ -34,7 +34,7 @@ pub(super) async fn failed(world: &World, batch: BatchId, cause: FailCause) {
 }
 
 pub(super) async fn late_merge(world: &World, batch: BatchId) {
-    let transaction = ReconcileLateMerge { batch, by: "sweep".to_owned(), merge_sha: "b".repeat(40) };
+    let transaction = ReconcileLateMerge { batch, by: "sweep".to_owned(), merge_sha: "b".repeat(40), missing: Vec::new() };
     assert_eq!(world.run(&transaction).await, ReconcileLateMergeOutcome::Reconciled { members: 1 });
 }
 

@@ -150,7 +150,7 @@ async fn a_grant_that_is_merged_after_its_revoke_is_revoked_again() {
     journey.forge.git(&["update-ref", "refs/heads/main", &head]).expect("a person merges the old commit");
     let first = model::ids::BatchId(journey.world.scalar("SELECT MIN(id) FROM merge_batch", ()).await);
     let batch = shared::read::settle::batch::find(&journey.relay.store, first).await.expect("the database answers").expect("a batch");
-    pipeline::settlement::reconcile(&journey.relay.store, &batch, head).await.expect("the database answers");
+    pipeline::settlement::reconcile(&journey.relay.store, &batch, head, &[]).await.expect("the database answers");
     finish(&journey).await;
     assert_eq!((file(&journey, CORE), journey.binding_of("ann", "core").await), (TEAM.into(), "CLOSED".into()));
     journey.world.assert_invariants().await;

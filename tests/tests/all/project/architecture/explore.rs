@@ -212,7 +212,7 @@ impl Scene<'_> {
             }
             (Step::CloseFailed, Some(operation), _) => drop(self.run(&CloseFailed { operation, actor: muster }).await),
             (Step::ReconcileLateMerge, _, Some(batch)) => {
-                let transaction = ReconcileLateMerge { batch, by: "settler".to_owned(), merge_sha: "a".repeat(40) };
+                let transaction = ReconcileLateMerge { batch, by: "settler".to_owned(), merge_sha: "a".repeat(40), missing: Vec::new() };
                 drop(self.run(&transaction).await);
             }
             (Step::Recover(to), Some(operation), _) => self.recover(operation, to).await,

@@ -87,7 +87,7 @@ async fn a_failed_batch_frees_all_its_seats_of_a_target() {
 #[tokio::test]
 async fn a_changed_request_or_access_stops_a_late_merge() {
     let merges = |store: Store, _: &OperationId, batch| {
-        outcome_of(store, ReconcileLateMerge { batch, by: "settler".to_owned(), merge_sha: "b".repeat(40) })
+        outcome_of(store, ReconcileLateMerge { batch, by: "settler".to_owned(), merge_sha: "b".repeat(40), missing: Vec::new() })
     };
     let at = ("reconcile_late_merge", "reconcile_late_merge.merge_read_operations");
     let unmerged = ("operation WHERE status = 3", 0);

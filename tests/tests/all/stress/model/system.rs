@@ -208,7 +208,7 @@ impl System {
             Step::Block(n) => self.give(&block(self.batches[n]), outcome).await,
             Step::Unblock(n) => self.give(&Unblock { batch: self.batches[n] }, outcome).await,
             Step::LateMerge(n) => {
-                let transaction = ReconcileLateMerge { batch: self.batches[n], by, merge_sha: "b".repeat(40) };
+                let transaction = ReconcileLateMerge { batch: self.batches[n], by, merge_sha: "b".repeat(40), missing: Vec::new() };
                 self.give(&transaction, outcome).await;
             }
             Step::ByHand(subject) => self.branch.by_hand(subject),

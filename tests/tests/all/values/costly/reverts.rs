@@ -59,6 +59,35 @@ async fn a_revert_counts_also_behind_the_merge_of_a_git_pull() {
     assert_ends(&journey, &waiting, &format!("REJECTED changed_by_others: commit {revert} by dora")).await;
 }
 
+/// Ben's checkout began at the noted head. So both parents of his merge lead there, and only its message says which one was `main`.
+#[tokio::test]
+async fn the_message_of_a_merge_says_which_parent_was_the_branch() {
+    let stories = [
+        ("Merge branch 'main' of git.example.com:acme/access", "side", "REJECTED changed_by_others"),
+        ("Merge remote-tracking branch 'origin/main' into side", "side", "REJECTED changed_by_others"),
+        ("Merge branch 'main' of git.example.com:acme/access", "main", "MERGED"),
+        ("Merge branch 'main' into 'main'", "side", "MERGED"),
+        ("Merge branch 'maintenance'", "side", "MERGED"),
+    ];
+    for (message, reverting, end) in stories {
+        println!("{message}");
+        let journey = shop().await;
+        let tag = sent(&journey, job(41, &[("tag", "v41")])).await;
+        // The first parent is `main` here, and the second one `side`.
+        for branch in ["side", "main"] {
+            journey.forge.push_as("ben", branch, &[("notes.txt", Some("x"))], branch).await.expect("a push");
+        }
+        for content in [text("hotfix", "one"), text("v40", "one")] {
+            by_hand(&journey, reverting, &content).await;
+        }
+        let merge = "-c user.name=ben -c user.email=ben@example.com commit-tree main^{tree} -p main -p side -m";
+        let merge = journey.forge.git(&Vec::from_iter(merge.split(' ').chain([message]))).expect("a merge");
+        journey.forge.git(&["update-ref", "refs/heads/main", &merge]).expect("a push");
+
+        assert_ends(&journey, &tag, end).await;
+    }
+}
+
 #[tokio::test]
 async fn two_commits_that_cancel_each_other_reject_only_a_change_of_their_key() {
     let journey = shop().await;
@@ -275,6 +304,52 @@ async fn behind_a_thousand_commits_the_history_shows_a_revert_that_the_list_of_i
         }
 
         list_only(&journey, &[]);
+        assert_ends(&journey, &tag, end).await;
+    }
+}
+
+/// Git lists by date. So the merged branch leads it to the old commits of the file, before it passes the commit from 2020.
+#[tokio::test]
+async fn a_revert_counts_also_behind_a_commit_with_an_old_date() {
+    let rejected = "REJECTED changed_by_others: commit";
+    let stories =
+        [(0, 1_100, "hotfix", rejected), (100, 14, "hotfix", rejected), (100, 1_100, "hotfix", rejected), (0, 1_100, "v40", "MERGED")];
+    for (old_commits, later_commits, away, end) in stories {
+        println!("{old_commits} {later_commits} {away}");
+        let journey = shop().await;
+        for number in 0..old_commits {
+            by_hand(&journey, "main", &text("v40", &format!("r{}", number % 2))).await;
+        }
+        let tag = sent(&journey, job(41, &[("tag", "v41")])).await;
+        journey.forge.push_as("ben", "side", &[("notes.txt", Some("x"))], "Add notes").await.expect("a push");
+        by_hand(&journey, "main", &text(away, "two")).await;
+        by_hand(&journey, "main", &text("v40", "one")).await;
+        muster_tests::forge::add_empty_commits(journey.forge.repository(), "main^0", later_commits);
+
+        let mut git = std::process::Command::new("git");
+        git.arg("--git-dir").arg(journey.forge.repository()).env("GIT_COMMITTER_DATE", "2020-01-01T00:00:00Z");
+        let old = git.args("-c user.name=ben -c user.email=ben@example.com commit-tree main^{tree} -p main -m Old".split(' ')).output();
+        let old = String::from_utf8(old.expect("git runs").stdout).expect("an id");
+        let merge = format!("-c user.name=ben -c user.email=ben@example.com commit-tree main^{{tree}} -p {} -p side -m Merge", old.trim());
+        let merge = journey.forge.git(&Vec::from_iter(merge.split(' '))).expect("a merge");
+        journey.forge.git(&["update-ref", "refs/heads/main", &merge]).expect("a push");
+
+        assert_ends(&journey, &tag, end).await;
+    }
+}
+
+#[tokio::test]
+async fn a_branch_from_the_noted_head_hides_no_revert_behind_a_thousand_commits() {
+    for (away, end) in [(text("hotfix", "one"), "REJECTED changed_by_others: commit"), (text("v40", "two"), "MERGED")] {
+        let journey = shop().await;
+        let tag = sent(&journey, job(41, &[("tag", "v41")])).await;
+        journey.forge.git(&["branch", "side", "main"]).expect("a branch");
+        by_hand(&journey, "main", &away).await;
+        by_hand(&journey, "main", &text("v40", "one")).await;
+        muster_tests::forge::add_empty_commits(journey.forge.repository(), "main^0", 1_100);
+        journey.forge.push_as("ben", "side", &[("notes.txt", Some("x"))], "Add notes").await.expect("a push");
+        merge_side(&journey);
+
         assert_ends(&journey, &tag, end).await;
     }
 }

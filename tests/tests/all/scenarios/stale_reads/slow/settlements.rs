@@ -61,7 +61,7 @@ async fn a_late_merge_does_not_revoke_an_access_that_was_granted_again() {
     let _ = world.run(&fail(id, "settler")).await;
     land(&journey, revoke("ann", "core")).await;
     let batch = batch::find(&journey.relay.store, id).await.expect("an answer").expect("a batch");
-    let merged_late = async |relay: &Relay| reconcile(&relay.store, &batch, "a".repeat(40)).await.expect("the database answers");
+    let merged_late = async |relay: &Relay| reconcile(&relay.store, &batch, "a".repeat(40), &[]).await.expect("the database answers");
 
     interrupted(&journey, before("admit"), merged_late, land(&journey, endless("ann", "reader"))).await;
 
