@@ -60,7 +60,7 @@
       how: "Muster asks Git before it fails a batch, and before it lets one succeed; it also records a merge that comes after a failure"
       by: [succeed, reconcile_late_merge]
       tests: ["settle::settlement_table::the_document_shows_every_cell_as_it_is_decided", "scenarios::journeys::a_merge_after_the_batch_failed_is_recorded", "settle::late_merge::only_a_failed_batch_is_reconciled_and_only_once"]
-      mutants: [S-late-once, S-late-expelled, S-late-elsewhere, S-fail-begun, R-late-squash-named, S-late-missing]
+      mutants: [S-late-once, S-late-expelled, S-late-elsewhere, S-fail-begun, R-late-squash-named, R-late-missing]
     - says: "While a merge by Muster may still reach the target branch, its batch keeps the slot and is not merged a second time."
       how: "the attempt is recorded before the call; for 120 s the guards of a failure and of another attempt refuse"
       by: [note_merge_attempt, fail, fail_as_ordered]
@@ -441,7 +441,7 @@
       how: "each change takes the next position of its files in `place_mark`; a round judges it again, and compares the branch with the head of its first run"
       by: [admit, note_head]
       tests: ["values::costly::incidents::quick::a_job_that_runs_again_does_not_replace_a_fix_by_a_person", "values::proposing::an_approved_change_is_as_old_as_its_proposal", "values::holding::a_number_or_a_hold_that_arrives_after_the_read_refuses_the_job"]
-      mutants: [S-order-last-mark, R-order-rollback-stays, R-order-proposal-age, R-order-hotfix, R-order-late-in-round, R-since-each-commit, R-since-of-file, R-since-disarm, R-file-commits, R-since-newest, R-since-recorded, R-since-full-page, R-since-fork, R-since-goes-on, R-since-halved, R-file-simplified, R-file-full-page, R-file-unsearched, R-since-gives-up, R-file-gives-up, R-since-cut-list, R-since-time-to-disarm, R-file-order, R-file-dates, R-since-pull, R-since-side]
+      mutants: [S-order-last-mark, R-order-rollback-stays, R-order-proposal-age, R-order-hotfix, R-order-late-in-round, R-since-each-commit, R-since-of-file, R-since-disarm, R-file-commits, R-since-newest, R-since-recorded, R-since-full-page, R-since-fork, R-since-goes-on, R-since-halved, R-file-simplified, R-file-full-page, R-file-unsearched, R-since-gives-up, R-file-gives-up, R-since-cut-list, R-since-time-to-disarm, R-file-order, R-file-dates, R-since-pull, R-since-side, R-since-long-list, R-since-dates]
     - says: "An open batch is made again if a commit touches the place of a member, or a revoke overtakes its grant."
       how: "Muster compares the batch with each new head of the target branch, and directly before its own merge"
       by: [note_look, begin_fail]

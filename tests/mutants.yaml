@@ -4377,8 +4377,8 @@
 - id: R-since-full-page
   what: "behind a full page of the file, each commit is compared"
   file: crates/pipeline/src/history/line.rs
-  text: "page.len() >= PAGE_MIN"
-  replacement: "page.len() > usize::MAX - PAGE_MIN"
+  text: "page.len() < PAGE_MIN"
+  replacement: "page.len() < PAGE_MIN * 100"
   killers: [values::costly::reverts::a_revert_counts_also_behind_a_full_page_of_its_file]
 
 - id: R-since-fork
@@ -4407,7 +4407,7 @@
   file: crates/pipeline/src/history/file_commits.rs
   text: "!commits.is_empty()"
   replacement: "false"
-  killers: [contract::github::a_revert_behind_a_merge_and_a_thousand_commits_stays]
+  killers: [github::reverts::a_doubt_behind_more_commits_than_a_search_reads_is_named]
 
 - id: R-file-full-page
   what: "a full page of the file needs the list of the branch"
@@ -4440,9 +4440,9 @@
 - id: R-since-cut-list
   what: "behind a cut list, the history of values counts"
   file: crates/pipeline/src/history/lists.rs
-  text: "self.cut_at.is_some()"
-  replacement: "false"
-  killers: [values::costly::reverts::behind_a_thousand_commits_the_history_shows_a_revert_that_the_list_of_its_file_omits]
+  text: "self.has_gap || self.cut_at.is_some()"
+  replacement: "self.has_gap"
+  killers: [values::costly::reverts::behind_the_longest_list_the_history_shows_a_revert_that_the_list_of_its_file_omits]
 
 - id: R-since-time-to-disarm
   what: "a comparison leaves time to cancel the auto-merge"
@@ -4455,8 +4455,8 @@
   what: "a commit of the file behind an old one needs the list of the branch"
   file: crates/pipeline/src/history/file_commits.rs
   text: "has_doubt ||"
-  replacement: "has_doubt && false ||"
-  killers: [values::costly::reverts::a_revert_counts_also_behind_a_commit_with_an_old_date]
+  replacement: "has_doubt && path.is_empty() ||"
+  killers: [values::costly::reverts::a_build_waits_for_the_list_of_the_branch_if_that_of_its_file_is_out_of_order]
 
 - id: R-file-dates
   what: "a page of the file that ends before the line needs the list of the branch"
@@ -4472,7 +4472,7 @@
   replacement: "merges_branch(&commit.message, &branch[1..])"
   killers: [values::costly::reverts::the_message_of_a_merge_says_which_parent_was_the_branch]
 
-- id: S-late-missing
+- id: R-late-missing
   what: "a late merge does not merge a member whose change it lacks"
   file: shared/src/transactions/settle/reconcile_late_merge.rs
   text: "!self.missing.contains(&member.operation)"
@@ -4482,9 +4482,23 @@
 - id: R-since-side
   what: "in a cut list, a merged branch does not count as the line"
   file: crates/pipeline/src/history/line.rs
-  text: "self.cut_at.is_some() &&"
-  replacement: "false &&"
-  killers: [values::costly::reverts::a_branch_from_the_noted_head_hides_no_revert_behind_a_thousand_commits]
+  text: "is_cut &&"
+  replacement: "is_cut && line.is_empty() &&"
+  killers: [values::costly::reverts::a_branch_from_the_noted_head_hides_no_revert_behind_a_cut_list]
+
+- id: R-since-long-list
+  what: "a cut list is continued"
+  file: crates/pipeline/src/history.rs
+  text: "self.is_cut_before(since)"
+  replacement: "self.is_cut_before(self.head)"
+  killers: [values::costly::reverts::a_branch_from_the_noted_head_hides_no_revert_behind_a_cut_list]
+
+- id: R-since-dates
+  what: "a list of the file that is out of order does not count"
+  file: crates/pipeline/src/history/line.rs
+  text: "is_out_of_order ||"
+  replacement: "is_out_of_order && page.is_empty() ||"
+  killers: [values::costly::reverts::a_revert_in_a_copied_file_counts_also_behind_a_commit_with_an_old_date]
 
 - id: R-since-disarm
   what: "a batch that may not fit loses its auto-merge"

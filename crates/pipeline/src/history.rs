@@ -225,6 +225,9 @@ impl<'h> History<'h> {
             return Ok(None);
         }
         self.list(since).await?;
+        if self.is_cut_before(since) {
+            self.list_long(since).await?;
+        }
         match self.line_to(since) {
             Some(line) => self.changer_in_line(&line, since, path, change).await,
             None => self.changer_without_line(since, path, change).await,

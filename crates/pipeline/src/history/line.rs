@@ -18,11 +18,13 @@ pub(super) type Page = Vec<(String, Option<Moment>)>;
 impl History<'_> {
     /// The commits from the head back to `since`. `None`: the listed commits do not lead there.
     pub(super) fn line_to(&mut self, since: &str) -> Option<Vec<String>> {
+        let is_cut = self.is_cut_before(since);
+        let branch = &self.project.target_branch;
         let line = self.lines.entry(since.to_owned()).or_insert_with(|| {
             let listed = Commits::of(self.commits.values());
-            let line = listed.former_heads(&self.project.target_branch, &self.known, self.head, since)?;
+            let line = listed.former_heads(branch, &self.known, self.head, since)?;
             // In a cut list, a merged branch can lead to `since`, while the commits of the line are missing.
-            let may_be_side = self.cut_at.is_some() && listed.get(since).is_none() && line != listed.first_parents(self.head);
+            let may_be_side = is_cut && (line != listed.first_parents(self.head) || line.iter().any(|id| listed.merges(id, branch)));
             (!may_be_side).then(|| line.into_iter().map(str::to_owned).collect())
         });
         line.clone()
@@ -56,9 +58,11 @@ impl History<'_> {
         let mut of_file = BTreeSet::new();
         for listed_path in Vec::from_iter(self.paths_of(path).into_iter().map(str::to_owned)) {
             let Some(page) = self.newest_commits_of(&listed_path).await? else { return Ok(None) };
-            // Git lists by date. So a commit with an old date, and all behind it, can follow commits that are older than the line.
-            let is_beyond_line = |(_, date): &(String, Option<Moment>)| date.is_some() && *date < oldest_of_line;
-            if page.len() >= PAGE_MIN && !page.iter().any(is_beyond_line) {
+            // Git lists by date, so a commit with an old date delays all commits behind it. The page can end before them, and GitLab
+            // can follow the file to another path before them.
+            let is_out_of_order = page.iter().any(|(id, date)| *date > oldest_of_line && !self.commits.contains_key(id));
+            let is_complete = page.len() < PAGE_MIN || page.iter().any(|(_, date)| date.is_some() && *date < oldest_of_line);
+            if is_out_of_order || !is_complete {
                 return Ok(None);
             }
             of_file.extend(page.into_iter().map(|(id, _)| id));

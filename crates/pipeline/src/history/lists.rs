@@ -6,7 +6,7 @@ use super::History;
 use crate::forge::trailer::carries;
 use crate::forge::{Commit, ForgeError, ForgeResult, LISTED_COMMITS_MAX};
 
-/// If the commits of a file leave a doubt, so many commits of the branch are listed. That must fit into one invocation.
+/// If the usual list is cut, or the commits of a file leave a doubt, so many commits are listed. That must fit into one invocation.
 const LONG_LIST_MAX: usize = 3_000;
 
 impl History<'_> {
@@ -39,6 +39,10 @@ impl History<'_> {
         self.add(listed, LONG_LIST_MAX);
         self.lines.retain(|_, line| line.is_some());
         Ok(())
+    }
+
+    pub(super) fn is_cut_before(&self, since: &str) -> bool {
+        self.cut_at.is_some() && since != self.head && !self.commits.contains_key(since)
     }
 
     /// Whether [`Self::changer`] may have missed a commit after `since`, because the forge has not listed all those of the branch.

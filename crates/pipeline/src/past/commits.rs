@@ -61,6 +61,11 @@ impl<'c> Commits<'c> {
         all
     }
 
+    /// Whether the message of this commit says that it merges `branch`.
+    pub fn merges(&self, id: &str, branch: &str) -> bool {
+        self.get(id).is_some_and(|commit| merges_branch(&commit.message, branch))
+    }
+
     /// The commits from `head` back to `since`. `None`: the listed commits do not lead there.
     ///
     /// A merge by `git pull` has the target branch as its second parent. So the line is the way with the most commits that are `known` to
@@ -86,7 +91,7 @@ impl<'c> Commits<'c> {
         while tip != since {
             let mut parents: Vec<&str> = self.parents(tip).collect();
             // The last of equal parents wins.
-            if !self.get(tip).is_some_and(|commit| merges_branch(&commit.message, branch)) {
+            if !self.merges(tip, branch) {
                 parents.reverse();
             }
             tip = parents.into_iter().max_by_key(|parent| scores[parent])?;

@@ -289,7 +289,7 @@ async fn a_cherry_pick_of_a_batch_that_the_branch_has_is_a_commit_by_hand() {
 }
 
 #[tokio::test]
-async fn behind_a_thousand_commits_the_history_shows_a_revert_that_the_list_of_its_file_omits() {
+async fn behind_the_longest_list_the_history_shows_a_revert_that_the_list_of_its_file_omits() {
     for (away, end) in [(text("hotfix", "one"), "REJECTED changed_by_others"), (text("v39", "two"), "MERGED")] {
         let journey = shop().await;
         assert_ends(&journey, &sent(&journey, job(40, &[("tag", "v39")])).await, "MERGED").await;
@@ -298,8 +298,8 @@ async fn behind_a_thousand_commits_the_history_shows_a_revert_that_the_list_of_i
             by_hand(&journey, "main", &content).await;
             follow_all(&journey.relay).await;
         }
-        for _ in 0..2 {
-            muster_tests::forge::add_empty_commits(journey.forge.repository(), "main^0", 600);
+        for _ in 0..4 {
+            muster_tests::forge::add_empty_commits(journey.forge.repository(), "main^0", 800);
             follow_all(&journey.relay).await;
         }
 
@@ -308,12 +308,58 @@ async fn behind_a_thousand_commits_the_history_shows_a_revert_that_the_list_of_i
     }
 }
 
+fn merge_side_after_old_date(journey: &Journey) {
+    let mut git = std::process::Command::new("git");
+    git.arg("--git-dir").arg(journey.forge.repository()).env("GIT_COMMITTER_DATE", "2020-01-01T00:00:00Z");
+    let old = git.args("-c user.name=ben -c user.email=ben@example.com commit-tree main^{tree} -p main -m Old".split(' ')).output();
+    let old = String::from_utf8(old.expect("git runs").stdout).expect("an id");
+    let merge = format!("-c user.name=ben -c user.email=ben@example.com commit-tree main^{{tree}} -p {} -p side -m Merge", old.trim());
+    let merge = journey.forge.git(&Vec::from_iter(merge.split(' '))).expect("a merge");
+    journey.forge.git(&["update-ref", "refs/heads/main", &merge]).expect("a push");
+}
+
+/// GitLab's list reaches the commit that has copied the file, and then shows only the commits of the original.
+#[tokio::test]
+async fn a_revert_in_a_copied_file_counts_also_behind_a_commit_with_an_old_date() {
+    let journey = Journey::new().await;
+    push(&journey, &[("original.yaml", &text("v40", "one"))]).await;
+    push(&journey, &[(SHOP, &text("v40", "one"))]).await;
+    let tag = sent(&journey, job(41, &[("tag", "v41")])).await;
+    journey.forge.push_as("ben", "side", &[("notes.txt", Some("x"))], "Add notes").await.expect("a push");
+    by_hand(&journey, "main", &text("hotfix", "one")).await;
+    let revert = by_hand(&journey, "main", &text("v40", "one")).await;
+    push_notes(&journey, 14).await;
+    merge_side_after_old_date(&journey);
+
+    assert_ends(&journey, &tag, &format!("REJECTED changed_by_others: commit {revert} by dora")).await;
+}
+
+/// Without a list of the branch, no date is known. But the list of the file shows the revert behind an older commit.
+#[tokio::test]
+async fn a_build_waits_for_the_list_of_the_branch_if_that_of_its_file_is_out_of_order() {
+    let journey = shop().await;
+    let tag = sent(&journey, job(41, &[("tag", "v41")])).await;
+    let start = journey.forge.git(&["rev-parse", "main"]).expect("a head");
+    journey.forge.inject(Fault::broken("GET", &format!("ref_name={start}..")).times(1_000));
+    journey.forge.push_as("ben", "side", &[("notes.txt", Some("x"))], "Add notes").await.expect("a push");
+    by_hand(&journey, "main", &text("hotfix", "one")).await;
+    by_hand(&journey, "main", &text("v40", "one")).await;
+    merge_side_after_old_date(&journey);
+    for _ in 0..4 {
+        follow_all(&journey.relay).await;
+    }
+
+    journey.round().await;
+    assert_eq!((journey.status_of(&tag).await.as_str(), journey.forge.merge_requests().len()), ("IN_BATCH", 0));
+}
+
 /// Git lists by date. So the merged branch leads it to the old commits of the file, before it passes the commit from 2020.
 #[tokio::test]
 async fn a_revert_counts_also_behind_a_commit_with_an_old_date() {
     let rejected = "REJECTED changed_by_others: commit";
+    let unsearched = "REJECTED changed_by_others: Muster could not search";
     let stories =
-        [(0, 1_100, "hotfix", rejected), (100, 14, "hotfix", rejected), (100, 1_100, "hotfix", rejected), (0, 1_100, "v40", "MERGED")];
+        [(100, 14, "hotfix", rejected), (0, 1_100, "hotfix", rejected), (0, 1_100, "v40", "MERGED"), (100, 3_100, "hotfix", unsearched)];
     for (old_commits, later_commits, away, end) in stories {
         println!("{old_commits} {later_commits} {away}");
         let journey = shop().await;
@@ -326,29 +372,35 @@ async fn a_revert_counts_also_behind_a_commit_with_an_old_date() {
         by_hand(&journey, "main", &text("v40", "one")).await;
         muster_tests::forge::add_empty_commits(journey.forge.repository(), "main^0", later_commits);
 
-        let mut git = std::process::Command::new("git");
-        git.arg("--git-dir").arg(journey.forge.repository()).env("GIT_COMMITTER_DATE", "2020-01-01T00:00:00Z");
-        let old = git.args("-c user.name=ben -c user.email=ben@example.com commit-tree main^{tree} -p main -m Old".split(' ')).output();
-        let old = String::from_utf8(old.expect("git runs").stdout).expect("an id");
-        let merge = format!("-c user.name=ben -c user.email=ben@example.com commit-tree main^{{tree}} -p {} -p side -m Merge", old.trim());
-        let merge = journey.forge.git(&Vec::from_iter(merge.split(' '))).expect("a merge");
-        journey.forge.git(&["update-ref", "refs/heads/main", &merge]).expect("a push");
-
+        merge_side_after_old_date(&journey);
         assert_ends(&journey, &tag, end).await;
     }
 }
 
 #[tokio::test]
-async fn a_branch_from_the_noted_head_hides_no_revert_behind_a_thousand_commits() {
-    for (away, end) in [(text("hotfix", "one"), "REJECTED changed_by_others: commit"), (text("v40", "two"), "MERGED")] {
+async fn a_branch_from_the_noted_head_hides_no_revert_behind_a_cut_list() {
+    let rejected = "REJECTED changed_by_others: commit";
+    let merge = ["-p", "main", "-p", "side", "-m", "Merge"];
+    let pull = ["-p", "side", "-p", "main", "-m", "Merge branch 'main' of git.example.com:acme/access"];
+    let stories = [
+        (1_100, merge, "main", rejected),
+        (1_100, merge, "side", "MERGED"),
+        (1_100, pull, "main", rejected),
+        (3_100, merge, "main", "REJECTED changed_by_others"),
+        (3_100, pull, "main", "REJECTED changed_by_others"),
+    ];
+    for (later_commits, arguments, reverting, end) in stories {
+        println!("{later_commits} {arguments:?} {reverting}");
         let journey = shop().await;
         let tag = sent(&journey, job(41, &[("tag", "v41")])).await;
         journey.forge.git(&["branch", "side", "main"]).expect("a branch");
-        by_hand(&journey, "main", &away).await;
-        by_hand(&journey, "main", &text("v40", "one")).await;
-        muster_tests::forge::add_empty_commits(journey.forge.repository(), "main^0", 1_100);
+        by_hand(&journey, reverting, &text("hotfix", "one")).await;
+        by_hand(&journey, reverting, &text("v40", "one")).await;
+        muster_tests::forge::add_empty_commits(journey.forge.repository(), "main^0", later_commits);
         journey.forge.push_as("ben", "side", &[("notes.txt", Some("x"))], "Add notes").await.expect("a push");
-        merge_side(&journey);
+        let commit_tree = ["-c", "user.name=ben", "-c", "user.email=ben@example.com", "commit-tree", "side^{tree}"];
+        let merge = journey.forge.git(&[commit_tree, arguments].concat()).expect("a merge");
+        journey.forge.git(&["update-ref", "refs/heads/main", &merge]).expect("a push");
 
         assert_ends(&journey, &tag, end).await;
     }
