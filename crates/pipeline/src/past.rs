@@ -29,8 +29,8 @@ pub struct NewCommits {
     pub commits: Vec<Commit>,
     /// Both contain a commit of this file.
     pub has_common: bool,
-    /// A listed commit is left out, because it may be new or old.
-    pub has_doubt: bool,
+    /// These listed commits may be new or old.
+    pub doubtful: Vec<Commit>,
 }
 
 pub async fn new_commits_of_file(head: At<'_>, other: &str, paths: &[&str]) -> ForgeResult<NewCommits> {
@@ -46,7 +46,7 @@ pub async fn new_commits_of_file(head: At<'_>, other: &str, paths: &[&str]) -> F
         let mut listed = head.forge.commits_of_file(head.project, head.commit, path, FILE_COMMITS_MAX).await?;
         // The order is by date, so both kinds alternate after a merge. Behind the last common commit, the other list may have ended.
         if let Some(last_common) = listed.iter().rposition(|commit| common.contains(&commit.id)) {
-            new.has_doubt |= last_common + 1 < listed.len();
+            new.doubtful.extend(listed.split_off(last_common + 1));
             new.has_common = true;
             listed.truncate(last_common);
         }

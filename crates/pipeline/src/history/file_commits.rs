@@ -25,7 +25,7 @@ impl History<'_> {
             return Ok(OfFile::Unchanged);
         }
 
-        let NewCommits { commits, has_doubt, .. } = self.commits_of_file(since, path).await?;
+        let NewCommits { commits, doubtful, .. } = self.commits_of_file(since, path).await?;
         // Each listed commit may have come with a merge that hides others.
         let may_lack = if self.forge.features().simplifies_history { !commits.is_empty() } else { commits.len() >= FILE_COMMITS_MAX };
         for commit in commits {
@@ -33,6 +33,8 @@ impl History<'_> {
                 return Ok(OfFile::Changed(Changer::Commit { id: commit.id, author: commit.author, committed_at: commit.committed_at }));
             }
         }
+        // If both have the same second, Git can list the commit of a batch behind its parent.
+        let has_doubt = doubtful.iter().any(|commit| !self.is_of_batch(commit));
         let is_doubtful = may_lack || has_doubt || self.may_end_early(path).await?;
         Ok(if is_doubtful { OfFile::Doubtful } else { OfFile::Unchanged })
     }
