@@ -4442,7 +4442,7 @@
   file: crates/pipeline/src/history/lists.rs
   text: "self.has_gap || self.cut_at.is_some()"
   replacement: "self.has_gap"
-  killers: [values::costly::reverts::behind_the_longest_list_the_history_shows_a_revert_that_the_list_of_its_file_omits]
+  killers: [values::costly::reverts::the_history_shows_an_unlisted_revert_behind_3000_commits]
 
 - id: R-since-time-to-disarm
   what: "a comparison leaves time to cancel the auto-merge"
@@ -4461,8 +4461,8 @@
 - id: R-file-dates
   what: "a page of the file that ends before the line needs the list of the branch"
   file: crates/pipeline/src/history/file_commits.rs
-  text: "self.cut_at.is_some() &&"
-  replacement: "false &&"
+  text: "self.cut_at.is_none()"
+  replacement: "!path.is_empty()"
   killers: [values::costly::reverts::a_revert_counts_also_behind_a_commit_with_an_old_date]
 
 - id: R-since-pull

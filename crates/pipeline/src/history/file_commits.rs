@@ -41,8 +41,11 @@ impl History<'_> {
 
     /// Whether the page of the file may end before a commit of the part of the line that is listed.
     async fn may_end_early(&mut self, path: &str) -> ForgeResult<bool> {
+        if self.cut_at.is_none() {
+            return Ok(false);
+        }
         let line = Vec::from_iter(Commits::of(self.commits.values()).first_parents(self.head).into_iter().map(str::to_owned));
-        Ok(self.cut_at.is_some() && self.changes_in(&line, path).await?.is_none())
+        Ok(self.changes_in(&line, path).await?.is_none())
     }
 
     async fn commits_of_file(&mut self, since: &str, path: &str) -> ForgeResult<NewCommits> {

@@ -205,8 +205,13 @@ async fn commits_on_branch(tip: At<'_>, path: &str) -> ForgeResult<Vec<Commit>> 
     let mut unseen: BTreeSet<&str> = of_file.iter().map(|commit| commit.id.as_str()).collect();
     let mut bringing = Vec::new();
     for (id, brought) in line.iter().zip(listed.brought_by(&line)) {
-        let changes = brought.ids.iter().filter(|id| unseen.remove(**id)).count();
-        bringing.extend(listed.get(id).filter(|_| changes > 0).cloned());
+        let mut has_change = false;
+        for brought_id in brought.ids {
+            has_change |= unseen.remove(brought_id);
+        }
+        if has_change && let Some(commit) = listed.get(id) {
+            bringing.push(commit.clone());
+        }
     }
     // These are older than a list of commits reaches.
     bringing.extend(of_file.iter().filter(|commit| unseen.contains(commit.id.as_str())).cloned());

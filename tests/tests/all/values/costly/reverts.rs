@@ -53,9 +53,7 @@ async fn a_revert_counts_also_behind_the_merge_of_a_git_pull() {
     journey.forge.push_as("ben", "local", &[("notes.txt", Some("x"))], "Add notes").await.expect("a push");
     let waiting = waiting_behind_a_landed_build(&journey).await;
     let revert = by_hand(&journey, "main", &text("v40", "one")).await;
-    let merge = "-c user.name=ben -c user.email=ben@example.com commit-tree local^{tree} -p local -p main -m Merge";
-    let merge = journey.forge.git(&Vec::from_iter(merge.split(' '))).expect("a merge");
-    journey.forge.git(&["update-ref", "refs/heads/main", &merge]).expect("a push");
+    put_commit(&journey, "local", &["local", "main"], "Merge");
     assert_ends(&journey, &waiting, &format!("REJECTED changed_by_others: commit {revert} by dora")).await;
 }
 
@@ -80,9 +78,7 @@ async fn the_message_of_a_merge_says_which_parent_was_the_branch() {
         for content in [text("hotfix", "one"), text("v40", "one")] {
             by_hand(&journey, reverting, &content).await;
         }
-        let merge = "-c user.name=ben -c user.email=ben@example.com commit-tree main^{tree} -p main -p side -m";
-        let merge = journey.forge.git(&Vec::from_iter(merge.split(' ').chain([message]))).expect("a merge");
-        journey.forge.git(&["update-ref", "refs/heads/main", &merge]).expect("a push");
+        put_commit(&journey, "main", &["main", "side"], message);
 
         assert_ends(&journey, &tag, end).await;
     }
@@ -124,16 +120,14 @@ async fn a_revert_counts_also_behind_many_commits() {
 /// GitHub and Gitea list only the side of a merge that has the merged file. The first story is a `git pull`, the second a merged branch.
 #[tokio::test]
 async fn a_revert_counts_also_if_the_list_of_its_file_omits_it() {
-    for (path, parents) in [("notes.txt", "-p side -p main"), (SHOP, "-p main -p side")] {
+    for (path, parents) in [("notes.txt", ["side", "main"]), (SHOP, ["main", "side"])] {
         let journey = shop().await;
         let side = journey.forge.push_as("ben", "side", &[(path, Some(&text("v40", "two")))], "Work").await.expect("a push");
         push(&journey, &[("later.txt", "first")]).await;
         let tag = sent(&journey, job(41, &[("tag", "v41")])).await;
         by_hand(&journey, "main", &text("hotfix", "one")).await;
         let revert = by_hand(&journey, "main", &text("v40", "one")).await;
-        let merge = format!("-c user.name=ben -c user.email=ben@example.com commit-tree side^{{tree}} {parents} -m Merge");
-        let merge = journey.forge.git(&Vec::from_iter(merge.split(' '))).expect("a merge");
-        journey.forge.git(&["update-ref", "refs/heads/main", &merge]).expect("a push");
+        put_commit(&journey, "side", &parents, "Merge");
         for number in 0..14 {
             push(&journey, &[("later.txt", &number.to_string())]).await;
         }
@@ -143,11 +137,8 @@ async fn a_revert_counts_also_if_the_list_of_its_file_omits_it() {
     }
 }
 
-fn merge_side(journey: &Journey) -> String {
-    let merge = "-c user.name=ben -c user.email=ben@example.com commit-tree side^{tree} -p main -p side -m Merge";
-    let merge = journey.forge.git(&Vec::from_iter(merge.split(' '))).expect("a merge");
-    journey.forge.git(&["update-ref", "refs/heads/main", &merge]).expect("a push");
-    merge
+fn merge_side(journey: &Journey) {
+    put_commit(journey, "side", &["main", "side"], "Merge");
 }
 
 /// The list of the shop's file has only these commits, as on GitHub and Gitea.
@@ -236,13 +227,13 @@ async fn a_build_between_many_commits_to_other_files_rejects_no_change() {
     assert_ends(&journey, &waiting, "MERGED").await;
 }
 
-/// Moves `main` to a new commit with these files and parents, as a rebase or a cherry-pick does.
-fn put_copy(journey: &Journey, files_of: &str, parent: Option<&str>, message: &str) {
+/// Moves `main` to a new commit with these files and parents, as a merge, a rebase or a cherry-pick does.
+fn put_commit(journey: &Journey, files_of: &str, parents: &[&str], message: &str) {
     let tree = format!("{files_of}^{{tree}}");
     let mut arguments = vec!["-c", "user.name=ben", "-c", "user.email=ben@example.com", "commit-tree", &tree, "-m", message];
-    arguments.extend(parent.into_iter().flat_map(|parent| ["-p", parent]));
-    let copy = journey.forge.git(&arguments).expect("a commit");
-    journey.forge.git(&["update-ref", "refs/heads/main", &copy]).expect("a push");
+    arguments.extend(parents.iter().flat_map(|parent| ["-p", parent]));
+    let commit = journey.forge.git(&arguments).expect("a commit");
+    journey.forge.git(&["update-ref", "refs/heads/main", &commit]).expect("a push");
 }
 
 fn last_trailer(journey: &Journey) -> String {
@@ -260,7 +251,7 @@ async fn a_rebased_merge_rejects_a_waiting_build_only_if_it_has_another_value() 
         if has_hotfix {
             by_hand(&journey, "main", &text("hotfix", "one")).await;
         }
-        put_copy(&journey, "main", keeps_start.then_some(start.as_str()), &message);
+        put_commit(&journey, "main", keeps_start.then_some(start.as_str()).as_slice(), &message);
         // A merge that has lost its value or its trailer pauses the partition.
         follow_all(&journey.relay).await;
         order(&journey, "resume", json!({ "partition": "default" })).await;
@@ -283,13 +274,13 @@ async fn a_cherry_pick_of_a_batch_that_the_branch_has_is_a_commit_by_hand() {
     // A late event has changed the row of the first batch, so the round reads that batch too.
     journey.world.sql("UPDATE merge_batch SET updated_at = CURRENT_TIMESTAMP(6)", ()).await;
 
-    put_copy(&journey, &first_merge, Some("main"), &trailer);
+    put_commit(&journey, &first_merge, &["main"], &trailer);
     assert_ends(&journey, &waiting, "REJECTED changed_by_others").await;
     assert_eq!(file(&journey, SHOP), text("v41", "one"));
 }
 
 #[tokio::test]
-async fn behind_the_longest_list_the_history_shows_a_revert_that_the_list_of_its_file_omits() {
+async fn the_history_shows_an_unlisted_revert_behind_3000_commits() {
     for (away, end) in [(text("hotfix", "one"), "REJECTED changed_by_others"), (text("v39", "two"), "MERGED")] {
         let journey = shop().await;
         assert_ends(&journey, &sent(&journey, job(40, &[("tag", "v39")])).await, "MERGED").await;
@@ -313,9 +304,7 @@ fn merge_side_after_old_date(journey: &Journey) {
     git.arg("--git-dir").arg(journey.forge.repository()).env("GIT_COMMITTER_DATE", "2020-01-01T00:00:00Z");
     let old = git.args("-c user.name=ben -c user.email=ben@example.com commit-tree main^{tree} -p main -m Old".split(' ')).output();
     let old = String::from_utf8(old.expect("git runs").stdout).expect("an id");
-    let merge = format!("-c user.name=ben -c user.email=ben@example.com commit-tree main^{{tree}} -p {} -p side -m Merge", old.trim());
-    let merge = journey.forge.git(&Vec::from_iter(merge.split(' '))).expect("a merge");
-    journey.forge.git(&["update-ref", "refs/heads/main", &merge]).expect("a push");
+    put_commit(journey, "main", &[old.trim(), "side"], "Merge");
 }
 
 /// GitLab's list reaches the commit that has copied the file, and then shows only the commits of the original.
@@ -380,8 +369,8 @@ async fn a_revert_counts_also_behind_a_commit_with_an_old_date() {
 #[tokio::test]
 async fn a_branch_from_the_noted_head_hides_no_revert_behind_a_cut_list() {
     let rejected = "REJECTED changed_by_others: commit";
-    let merge = ["-p", "main", "-p", "side", "-m", "Merge"];
-    let pull = ["-p", "side", "-p", "main", "-m", "Merge branch 'main' of git.example.com:acme/access"];
+    let merge = (["main", "side"], "Merge");
+    let pull = (["side", "main"], "Merge branch 'main' of git.example.com:acme/access");
     let stories = [
         (1_100, merge, "main", rejected),
         (1_100, merge, "side", "MERGED"),
@@ -389,8 +378,8 @@ async fn a_branch_from_the_noted_head_hides_no_revert_behind_a_cut_list() {
         (3_100, merge, "main", "REJECTED changed_by_others"),
         (3_100, pull, "main", "REJECTED changed_by_others"),
     ];
-    for (later_commits, arguments, reverting, end) in stories {
-        println!("{later_commits} {arguments:?} {reverting}");
+    for (later_commits, (parents, message), reverting, end) in stories {
+        println!("{later_commits} {parents:?} {reverting}");
         let journey = shop().await;
         let tag = sent(&journey, job(41, &[("tag", "v41")])).await;
         journey.forge.git(&["branch", "side", "main"]).expect("a branch");
@@ -398,9 +387,7 @@ async fn a_branch_from_the_noted_head_hides_no_revert_behind_a_cut_list() {
         by_hand(&journey, reverting, &text("v40", "one")).await;
         muster_tests::forge::add_empty_commits(journey.forge.repository(), "main^0", later_commits);
         journey.forge.push_as("ben", "side", &[("notes.txt", Some("x"))], "Add notes").await.expect("a push");
-        let commit_tree = ["-c", "user.name=ben", "-c", "user.email=ben@example.com", "commit-tree", "side^{tree}"];
-        let merge = journey.forge.git(&[commit_tree, arguments].concat()).expect("a merge");
-        journey.forge.git(&["update-ref", "refs/heads/main", &merge]).expect("a push");
+        put_commit(&journey, "side", &parents, message);
 
         assert_ends(&journey, &tag, end).await;
     }
