@@ -4349,8 +4349,8 @@
 - id: R-since-each-commit
   what: "if the list of a file fails, each commit of others is compared"
   file: crates/pipeline/src/history/line.rs
-  text: ".is_none_or(|changing|"
-  replacement: ".is_some_and(|changing|"
+  text: "self.changes_in(line, path).await?"
+  replacement: "self.changes_in(line, path).await?.or(Some(BTreeSet::new()))"
   killers: [values::costly::reverts::a_revert_counts_also_behind_many_commits]
 
 - id: R-since-of-file
@@ -4359,20 +4359,6 @@
   text: "page.into_iter().map"
   replacement: "page.into_iter().take(0).map"
   killers: [values::costly::reverts::a_revert_counts_also_behind_many_commits]
-
-- id: R-since-newest
-  what: "the newest commits are compared also if the list of the file omits them"
-  file: crates/pipeline/src/history/line.rs
-  text: "number < SINGLE_COMMITS_MAX"
-  replacement: "number > usize::MAX - SINGLE_COMMITS_MAX"
-  killers: [values::costly::reverts::a_merge_that_discards_a_hotfix_is_a_revert]
-
-- id: R-since-recorded
-  what: "a commit of the history is compared also if the list of the file omits it"
-  file: crates/pipeline/src/history/line.rs
-  text: "self.known.contains(&line[position])"
-  replacement: "false"
-  killers: [values::costly::reverts::a_merge_that_discards_a_hotfix_is_a_revert]
 
 - id: R-since-full-page
   what: "behind a full page of the file, each commit is compared"
@@ -4402,47 +4388,103 @@
   replacement: "attempts > 1_000 &&"
   killers: [values::costly::long_searches::a_batch_with_too_many_files_for_one_invocation_is_halved_and_blames_nobody]
 
-- id: R-file-simplified
-  what: "on GitHub and Gitea, a new commit of the file needs the list of the branch"
-  file: crates/pipeline/src/history/file_commits.rs
-  text: "!commits.is_empty()"
-  replacement: "false"
-  killers: [github::reverts::a_doubt_behind_more_commits_than_a_search_reads_is_named]
-
-- id: R-file-full-page
-  what: "a full page of the file needs the list of the branch"
-  file: crates/pipeline/src/history/file_commits.rs
-  text: "commits.len() >= FILE_COMMITS_MAX"
-  replacement: "commits.len() > FILE_COMMITS_MAX"
-  killers: [sweep::branches::costly::file_commits::a_build_waits_for_the_list_of_the_branch_if_that_of_its_file_fills_a_page]
-
-- id: R-file-unsearched
-  what: "a doubt behind the longest list rejects the change"
-  file: crates/pipeline/src/history.rs
-  text: "None => Ok(Some(Changer::Unsearched))"
-  replacement: "None => Ok(None)"
-  killers: [github::reverts::a_doubt_behind_more_commits_than_a_search_reads_is_named]
-
 - id: R-since-gives-up
   what: "a search that never ends is given up"
-  file: crates/pipeline/src/history.rs
-  text: "self.gives_up &&"
-  replacement: "false &&"
+  file: crates/pipeline/src/history/line.rs
+  text: "!self.gives_up"
+  replacement: "!self.head.is_empty()"
   killers: [values::costly::long_searches::a_search_that_never_ends_stops_only_its_own_change]
 
-- id: R-file-gives-up
-  what: "a long list that always fails is given up"
-  file: crates/pipeline/src/history/lists.rs
-  text: "self.gives_up ||"
-  replacement: "false ||"
-  killers: [values::costly::long_searches::a_list_of_the_branch_that_always_fails_stops_only_the_change_that_needs_it]
+- id: R-since-merges
+  what: "a merge is compared also if the list of the file omits it"
+  file: crates/pipeline/src/history/line.rs
+  text: "hiding.contains(&position)"
+  replacement: "hiding.contains(&usize::MAX)"
+  killers: [values::costly::reverts::a_merge_that_discards_a_hotfix_is_a_revert]
 
-- id: R-since-cut-list
-  what: "behind a cut list, the history of values counts"
-  file: crates/pipeline/src/history/lists.rs
-  text: "self.has_gap || self.cut_at.is_some()"
-  replacement: "self.has_gap"
-  killers: [values::costly::reverts::the_history_shows_an_unlisted_revert_behind_3000_commits]
+- id: R-list-cut
+  what: "a cut list is continued"
+  file: crates/pipeline/src/past/pages.rs
+  text: "listed.len() < LISTED_COMMITS_MAX"
+  replacement: "listed.len() < usize::MAX"
+  killers: [values::costly::reverts::a_branch_from_the_noted_head_hides_no_revert_behind_a_cut_list]
+
+- id: R-list-failed
+  what: "the ancestors replace a list that fails"
+  file: crates/pipeline/src/past/pages.rs
+  text: "self.walk(head, since, usize::MAX, gives_up).await"
+  replacement: "Ok(Some(Vec::new()))"
+  killers: [sweep::branches::costly::ancestors::a_revert_between_two_reads_stops_a_build_and_is_named]
+
+- id: R-list-root
+  what: "a walk that reaches the first commit reads the old side to its end"
+  file: crates/pipeline/src/past/pages.rs
+  text: "!commit.parents.is_empty()"
+  replacement: "!commit.id.is_empty()"
+  killers: [sweep::branches::costly::ancestors::the_ancestors_of_an_old_merged_branch_are_not_new]
+
+- id: R-list-gives-up
+  what: "a list that never ends is given up"
+  file: crates/pipeline/src/past/pages.rs
+  text: "self.calls >= SHORT_PAGES_MAX"
+  replacement: "self.calls >= SHORT_PAGES_MAX * 100"
+  killers: [values::costly::long_searches::a_list_that_never_ends_stops_only_the_change_that_needs_it]
+
+- id: R-list-failing-page
+  what: "a page that always fails is given up"
+  file: crates/pipeline/src/past/pages.rs
+  text: "is_failed_list(&error) || matches!(error, ForgeError::Busy { .. })"
+  replacement: "matches!(error, ForgeError::Busy { .. })"
+  killers: [values::costly::long_searches::a_page_that_always_fails_stops_only_the_change_that_needs_it]
+
+- id: R-rewritten-search
+  what: "the commits after a force-push are searched"
+  file: crates/pipeline/src/history/rewritten.rs
+  text: "line.len() > 2"
+  replacement: "line.len() > 2_000"
+  killers: [values::costly::reverts::a_revert_counts_also_after_a_force_push]
+
+- id: R-rewritten-start
+  what: "the commits that set the present value again do not count"
+  file: crates/pipeline/src/history/rewritten.rs
+  text: "self.replaced(&line[position], path, change).await?.as_ref() == Some(&present)"
+  replacement: "!present.is_null()"
+  killers: [values::costly::reverts::a_force_push_that_repeats_older_commits_rejects_no_change]
+
+- id: R-rewritten-copy
+  what: "a rebased revert does not count again"
+  file: crates/pipeline/src/history/rewritten.rs
+  text: "commit.message == copy.message"
+  replacement: "commit.id == copy.id"
+  killers: [values::costly::reverts::a_force_push_that_repeats_older_commits_rejects_no_change]
+
+- id: R-rewritten-step
+  what: "a commit with other values is no copy"
+  file: crates/pipeline/src/history/rewritten.rs
+  text: "self.is_same_step([before, &original.id], [before_copy, id], path, change).await?"
+  replacement: "before != before_copy || !id.is_empty()"
+  killers: [values::costly::reverts::a_revert_after_a_force_push_counts_also_with_the_message_of_a_removed_commit]
+
+- id: R-rewritten-below
+  what: "the search goes on below a copy"
+  file: crates/pipeline/src/history/rewritten.rs
+  text: "line.len() < 2"
+  replacement: "line.len() < 2_000"
+  killers: [values::costly::reverts::a_revert_counts_also_below_the_copies_of_a_rebase]
+
+- id: R-move-old-path
+  what: "an edit at the old path counts within a move of several commits"
+  file: crates/pipeline/src/history/moved.rs
+  text: "!self.contents.has(read, &moved.from)"
+  replacement: "!read.is_empty()"
+  killers: [sweep::branches::costly::ancestors::a_revert_at_the_old_path_of_a_moved_file_stops_a_build]
+
+- id: R-move-new-path
+  what: "an edit at the new path counts within a move of several commits"
+  file: crates/pipeline/src/history/moved.rs
+  text: "self.contents.has(read, found)"
+  replacement: "found.is_empty()"
+  killers: [sweep::branches::costly::ancestors::a_revert_at_the_new_path_of_a_moved_file_stops_a_build]
 
 - id: R-since-time-to-disarm
   what: "a comparison leaves time to cancel the auto-merge"
@@ -4451,20 +4493,6 @@
   replacement: "&relay.until(deadline)"
   killers: [values::costly::long_searches::a_comparison_that_outlasts_its_settlement_cancels_the_auto_merge]
 
-- id: R-file-order
-  what: "a commit of the file behind an old one needs the list of the branch"
-  file: crates/pipeline/src/history/file_commits.rs
-  text: "has_doubt ||"
-  replacement: "has_doubt && path.is_empty() ||"
-  killers: [values::costly::reverts::a_build_waits_for_the_list_of_the_branch_if_that_of_its_file_is_out_of_order]
-
-- id: R-file-dates
-  what: "a page of the file that ends before the line needs the list of the branch"
-  file: crates/pipeline/src/history/file_commits.rs
-  text: "self.cut_at.is_none()"
-  replacement: "!path.is_empty()"
-  killers: [values::costly::reverts::a_revert_counts_also_behind_a_commit_with_an_old_date]
-
 - id: R-since-pull
   what: "the message of a merge says which parent was the branch"
   file: crates/pipeline/src/past/commits.rs
@@ -4472,26 +4500,26 @@
   replacement: "merges_branch(&commit.message, &branch[1..])"
   killers: [values::costly::reverts::the_message_of_a_merge_says_which_parent_was_the_branch]
 
+- id: R-since-second-parent
+  what: "the list of a file can omit the target branch behind a `git pull`"
+  file: crates/pipeline/src/history/line.rs
+  text: "first != line[position + 1]"
+  replacement: "first.is_empty()"
+  killers: [values::costly::reverts::a_revert_counts_also_if_the_list_of_its_file_omits_it]
+
+- id: R-since-plain-merge
+  what: "a merge that keeps the file needs no long search"
+  file: crates/pipeline/src/history/line.rs
+  text: "self.blob(&line[position], path).await? != self.blob(&first, path).await?"
+  replacement: "!path.is_empty()"
+  killers: [values::costly::reverts::the_merge_of_an_old_branch_with_other_files_needs_no_long_search]
+
 - id: R-late-missing
   what: "a late merge does not merge a member whose change it lacks"
   file: shared/src/transactions/settle/reconcile_late_merge.rs
   text: "!self.missing.contains(&member.operation)"
   replacement: "!self.missing[..0].contains(&member.operation)"
   killers: [sweep::branches::costly::late_merges::a_late_merge_with_another_value_merges_only_the_requests_that_it_brings]
-
-- id: R-since-side
-  what: "in a cut list, a merged branch does not count as the line"
-  file: crates/pipeline/src/history/line.rs
-  text: "is_cut &&"
-  replacement: "is_cut && line.is_empty() &&"
-  killers: [values::costly::reverts::a_branch_from_the_noted_head_hides_no_revert_behind_a_cut_list]
-
-- id: R-since-long-list
-  what: "a cut list is continued"
-  file: crates/pipeline/src/history.rs
-  text: "self.is_cut_before(since)"
-  replacement: "self.is_cut_before(self.head)"
-  killers: [values::costly::reverts::a_branch_from_the_noted_head_hides_no_revert_behind_a_cut_list]
 
 - id: R-since-dates
   what: "a list of the file that is out of order does not count"
@@ -5065,13 +5093,6 @@
   text: "facts.as_ref()"
   replacement: "facts.as_ref().filter(|_| false)"
   killers: [gitlab::squashing::a_persons_squash_of_a_failed_batch_is_recorded_without_a_webhook]
-
-- id: R-file-commits
-  what: "without a list of the branch's commits, those of the file are compared"
-  file: crates/pipeline/src/history/file_commits.rs
-  text: "!self.is_of_batch(&commit) &&"
-  replacement: "!self.is_of_batch(&commit) && commit.id.is_empty() &&"
-  killers: [sweep::branches::costly::file_commits::a_revert_between_two_reads_stops_a_build_and_is_named]
 
 - id: S-look-note-running
   what: "only a running batch gets a note"

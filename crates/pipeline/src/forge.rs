@@ -141,8 +141,6 @@ pub struct Features {
     pub has_hourly_budget: bool,
     /// Most files of one call of [`Forge::read_many`].
     pub files_a_call: usize,
-    /// If a merge has a file as one parent has it, [`Forge::commits_of_file`] omits the commits of the other parent.
-    pub simplifies_history: bool,
 }
 
 /// Whether work that can wait may call the forge now.
@@ -248,13 +246,11 @@ pub trait Forge: Send + Sync {
     /// Whether the history of the target branch contains `commit`. A force-push can remove it. One or two calls.
     async fn is_on_target(&self, project: &ProjectRef, commit: &str) -> ForgeResult<bool>;
 
-    /// The newest commits of `head` that `start` does not contain, without diffs. A list of `most` or more may lack older ones.
-    async fn newest_commits(&self, project: &ProjectRef, start: &str, head: &str, most: usize) -> ForgeResult<Vec<Commit>>;
+    /// The newest commits of `head` that `start` does not contain, without diffs. [`LISTED_COMMITS_MAX`] or more may lack older ones.
+    async fn commits_between(&self, project: &ProjectRef, start: &str, head: &str) -> ForgeResult<Vec<Commit>>;
 
-    /// As [`newest_commits`](Self::newest_commits), up to [`LISTED_COMMITS_MAX`].
-    async fn commits_between(&self, project: &ProjectRef, start: &str, head: &str) -> ForgeResult<Vec<Commit>> {
-        self.newest_commits(project, start, head, LISTED_COMMITS_MAX).await
-    }
+    /// One page with `tip` and its newest ancestors, without diffs.
+    async fn ancestors(&self, project: &ProjectRef, tip: &str) -> ForgeResult<Vec<Commit>>;
 
     /// All files that differ between two commits, by path. Neither must contain the other. A moved file is listed under both paths.
     /// Up to three calls for a few files. [`ForgeError::NotFound`]: the forge has lost one of the commits.
@@ -262,6 +258,7 @@ pub trait Forge: Send + Sync {
 
     /// The newest commits of `head` that have changed this path, also those of merged branches; one call.
     /// GitLab omits merges, and goes on with the commits of a file from which this one was renamed or copied.
+    /// If a merge has the file as one parent has it, GitHub and Gitea omit the commits of the other parent.
     async fn commits_of_file(&self, project: &ProjectRef, head: &str, path: &str, most: usize) -> ForgeResult<Vec<Commit>>;
 
     /// Result of the target branch's own last finished pipeline at or before `commit`, and of the newest one.

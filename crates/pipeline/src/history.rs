@@ -1,10 +1,10 @@
 //! Finds out whether the places of a change have got other values on the target branch, and by whose commit.
 
 mod batches;
-mod file_commits;
 mod line;
 mod lists;
 mod moved;
+mod rewritten;
 mod stored;
 mod unread;
 
@@ -24,14 +24,10 @@ use shared::read::values::current;
 use shared::store::Store;
 
 use self::batches::MergedBatch;
-use self::file_commits::OfFile;
 use self::line::Page;
 use crate::forge::{Commit, Forge, ForgeError, ForgeResult, ProjectRef};
-use crate::past::{Commits, Contents, NewCommits};
+use crate::past::{Commits, Contents, Pages};
 use crate::relay::Relay;
-
-/// So many commits can be compared in one invocation.
-const SHORT_SEARCH_MAX: usize = 50;
 
 pub enum Changer {
     Commit {
@@ -39,7 +35,7 @@ pub enum Changer {
         author: String,
         committed_at: Option<Moment>,
     },
-    /// The branch was rewritten, or has more new commits than Muster reads.
+    /// The branch was rewritten.
     Unknown,
     /// Muster cannot search all commits that may have changed the places.
     Unsearched,
@@ -54,8 +50,6 @@ pub struct History<'h> {
     store: &'h Store,
     project: &'h ProjectRef,
     pub head: &'h str,
-    /// The reader of the branch has skipped commits, so a list of them may always fail. Then the commits of each file are listed.
-    pub has_gap: bool,
     /// Many attempts have not ended. So no long search begins, and the other changes can land.
     pub gives_up: bool,
     paths: Vec<String>,
@@ -77,18 +71,14 @@ pub struct History<'h> {
     unread: Vec<Work>,
     /// The commits that follow those in `starts`.
     commits: BTreeMap<String, Commit>,
-    starts: BTreeSet<String>,
-    /// The length of the last list, if it has ended before its start. A list from another start would have no other commits.
-    cut_at: Option<usize>,
+    /// For each listed start: the first parents of the head, down to a commit that the start contains. `None`: the list was given up.
+    starts: BTreeMap<String, Option<Vec<String>>>,
+    pages: Pages,
     contents: Contents<'h>,
     /// By path and blob id. So a text is parsed once for all changes.
     entries: BTreeMap<(String, String), Entries>,
     /// The result of [`Commits::former_heads`] for each start.
     lines: BTreeMap<String, Option<Vec<String>>>,
-    /// Whether the target branch still contains this commit.
-    on_target: BTreeMap<String, bool>,
-    /// By a commit and the present path of a file: the later commits of that file.
-    file_commits: BTreeMap<(String, String), NewCommits>,
     /// By a path: the ids and dates of its newest commits.
     newest_of_path: BTreeMap<String, Page>,
     /// The forge has failed to list a path. That can take long in a large repository, so no other path is tried.
@@ -97,8 +87,8 @@ pub struct History<'h> {
     moves: BTreeMap<String, Vec<FileMove>>,
     /// By a commit that a force-push has removed, and the present path of a file: the commit and the path that have it.
     removed: BTreeMap<(String, String), (String, String)>,
-    /// By two commits: the paths that only the first one has, by their blob ids.
-    deleted: BTreeMap<(String, String), BTreeMap<String, String>>,
+    /// By two commits: the blob ids of the paths that only the first one has.
+    deleted: BTreeMap<(String, String), BTreeSet<String>>,
 }
 
 impl<'h> History<'h> {
@@ -122,7 +112,6 @@ impl<'h> History<'h> {
             store: &relay.store,
             project,
             head,
-            has_gap: false,
             gives_up: false,
             paths,
             edits,
@@ -134,22 +123,20 @@ impl<'h> History<'h> {
             before_own_commits: BTreeSet::new(),
             unread: Vec::new(),
             commits: BTreeMap::new(),
-            starts: BTreeSet::new(),
-            cut_at: None,
+            starts: BTreeMap::new(),
+            pages: Pages::default(),
             contents: Contents::new(&*relay.forge, project),
             entries: BTreeMap::new(),
             lines: BTreeMap::new(),
-            on_target: BTreeMap::new(),
             newest_of_path: BTreeMap::new(),
             has_failed_path: false,
-            file_commits: BTreeMap::new(),
             moves: BTreeMap::new(),
             removed: BTreeMap::new(),
             deleted: BTreeMap::new(),
         }
     }
 
-    /// Lets [`Self::changer`] find a value that came back many commits ago.
+    /// Lets [`Self::changer`] see which parent of a merge was the branch.
     pub async fn read_recorded(&mut self) -> Result<(), StoreError> {
         let rows = current::of_files(self.store, &self.edits.keys().map(String::as_str).collect()).await?;
         self.known.extend(rows.into_iter().filter_map(|row| row.commit_sha));
@@ -157,13 +144,13 @@ impl<'h> History<'h> {
     }
 
     pub async fn blob(&mut self, commit: &str, path: &str) -> ForgeResult<Option<String>> {
-        let (commit, path) = self.locate(commit, path);
+        let (commit, path) = self.locate(commit, path).await?;
         self.contents.read_ids(&commit, &self.paths).await?;
         Ok(self.contents.id(&commit, &path).cloned())
     }
 
     async fn read_text(&mut self, commit: &str, path: &str) -> ForgeResult<()> {
-        let (commit, path) = self.locate(commit, path);
+        let (commit, path) = self.locate(commit, path).await?;
         self.contents.read_texts(&commit, &[path]).await
     }
 
@@ -224,44 +211,18 @@ impl<'h> History<'h> {
         if self.before_own_commits.contains(since) && self.moves.is_empty() {
             return Ok(None);
         }
-        self.list(since).await?;
-        if self.is_cut_before(since) {
-            self.list_long(since).await?;
-        }
-        match self.line_to(since) {
-            Some(line) => self.changer_in_line(&line, since, path, change).await,
-            None => self.changer_without_line(since, path, change).await,
-        }
+        let changer = if self.list(since).await?.is_none() {
+            Some(Changer::Unsearched)
+        } else if let Some(line) = self.line_to(since) {
+            self.changer_in_line(&line, path, change).await?
+        } else {
+            self.changer_after_force_push(since, path, change).await?
+        };
+        Ok(if changer.is_some() && self.has_values(path, change).await? { None } else { changer })
     }
 
-    async fn changer_without_line(&mut self, since: &str, path: &str, change: &Change) -> ForgeResult<Option<Changer>> {
-        self.find_in_removed(since, path).await?;
-        if self.has_changed(since, path, change).await? && !self.is_changed_by_batches(since, path, change).await? {
-            return self.changer_between(since, self.head, path, change).await;
-        }
-        let of_file = self.changer_of_file(since, path, change).await?;
-        if let OfFile::Changed(changer) = of_file {
-            return Ok(Some(changer));
-        }
-        if self.has_unread_change(since, path, change).await? {
-            return Ok(Some(Changer::Unknown));
-        }
-        if matches!(of_file, OfFile::Unchanged) {
-            return Ok(None);
-        }
-
-        self.list_long(since).await?;
-        match self.line_to(since) {
-            Some(line) => self.changer_in_line(&line, since, path, change).await,
-            None => Ok(Some(Changer::Unsearched)),
-        }
-    }
-
-    async fn changer_in_line(&mut self, line: &[String], since: &str, path: &str, change: &Change) -> ForgeResult<Option<Changer>> {
-        let compared = self.compared(line, path).await?;
-        if self.gives_up && compared.len() > SHORT_SEARCH_MAX {
-            return Ok((!self.has_values(path, change).await?).then_some(Changer::Unsearched));
-        }
+    async fn changer_in_line(&mut self, line: &[String], path: &str, change: &Change) -> ForgeResult<Option<Changer>> {
+        let Some(compared) = self.compared(line, path).await? else { return Ok(Some(Changer::Unsearched)) };
 
         let mut newer = 0;
         for older in compared {
@@ -269,12 +230,12 @@ impl<'h> History<'h> {
             if !is_all_ours && self.blob(&line[older], path).await? != self.blob(&line[newer], path).await? {
                 let before = self.values(&line[older], path, change).await?;
                 // A syntax error and its repair change no value. Nor does a move away and back.
-                if line[older] != since && (before.is_none() || self.is_away(&line[older], &line[newer], path).await?) {
+                if older + 1 < line.len() && (before.is_none() || self.is_away(&line[older], &line[newer], path).await?) {
                     continue;
                 }
                 let may_differ = before.is_none() || before != self.values(&line[newer], path, change).await?;
                 if may_differ && let Some(changer) = self.changer_between(&line[older], &line[newer], path, change).await? {
-                    return Ok(if self.has_values(path, change).await? { None } else { Some(changer) });
+                    return Ok(Some(changer));
                 }
             }
             newer = older;

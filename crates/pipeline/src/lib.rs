@@ -14,7 +14,7 @@ pub mod forge;
 mod history;
 pub mod known_targets;
 pub mod outbound;
-mod past;
+pub mod past;
 pub mod proposals;
 pub mod relay;
 pub mod rollback;

@@ -8,7 +8,6 @@ mod lag;
 mod merging;
 mod preflight;
 mod repositories;
-mod reverts;
 mod trial;
 mod webhooks;
 

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::moment::Moment;
+use pipeline::forge::LISTED_COMMITS_MAX;
 use serde::Deserialize;
 use sha1::Digest as _;
 
@@ -62,15 +63,10 @@ pub(super) async fn target_contains(git: &impl Git, carried: &Carried) -> ForgeR
 }
 
 /// Continues a list from its first page.
-pub(super) async fn newest_commits(
-    git: &impl Git,
-    start: &str,
-    first: (Vec<Commit>, Option<String>),
-    most: usize,
-) -> ForgeResult<Vec<Commit>> {
+pub(super) async fn newest_commits(git: &impl Git, start: &str, first: (Vec<Commit>, Option<String>)) -> ForgeResult<Vec<Commit>> {
     let (mut all, mut page) = first;
     while let Some(query) = page
-        && all.len() < most
+        && all.len() < LISTED_COMMITS_MAX
     {
         let (more, next) = git.commits_since(start, Some(&query)).await?;
         page = if more.is_empty() { None } else { next };

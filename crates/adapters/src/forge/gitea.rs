@@ -109,7 +109,6 @@ impl Forge for Gitea {
             description_bytes_max: 500_000,
             has_hourly_budget: false,
             files_a_call: 500,
-            simplifies_history: true,
         }
     }
 
@@ -229,8 +228,12 @@ impl Forge for Gitea {
         git::target_contains(&self.repository(project).await?, carried).await
     }
 
-    async fn newest_commits(&self, project: &ProjectRef, start: &str, head: &str, most: usize) -> ForgeResult<Vec<git::Commit>> {
-        self.recent_repository(project).await?.range(start, head, most).await
+    async fn commits_between(&self, project: &ProjectRef, start: &str, head: &str) -> ForgeResult<Vec<git::Commit>> {
+        self.recent_repository(project).await?.range(start, head).await
+    }
+
+    async fn ancestors(&self, project: &ProjectRef, tip: &str) -> ForgeResult<Vec<git::Commit>> {
+        self.recent_repository(project).await?.ancestors(tip).await
     }
 
     async fn changed_files(&self, project: &ProjectRef, before: &str, after: &str) -> ForgeResult<Vec<FileDifference>> {

@@ -40,6 +40,7 @@ use super::{
     ProjectRef, Rerun, SpareCalls, TargetHealth, TokenTerm, Update, differences,
 };
 use async_trait::async_trait;
+use pipeline::forge::LISTED_COMMITS_MAX;
 use sign_in::{App, SignIn};
 
 const API: Api = Api {
@@ -109,7 +110,6 @@ impl Forge for GitHub {
             description_bytes_max: 58_000,
             has_hourly_budget: true,
             files_a_call: files::CHUNK_FILES,
-            simplifies_history: true,
         }
     }
 
@@ -230,8 +230,12 @@ impl Forge for GitHub {
         git::target_contains(&self.repository(project).await?, carried).await
     }
 
-    async fn newest_commits(&self, project: &ProjectRef, start: &str, head: &str, most: usize) -> ForgeResult<Vec<git::Commit>> {
-        self.recent_repository(project).await?.range(start, head, most).await
+    async fn commits_between(&self, project: &ProjectRef, start: &str, head: &str) -> ForgeResult<Vec<git::Commit>> {
+        self.recent_repository(project).await?.range(start, head, LISTED_COMMITS_MAX).await
+    }
+
+    async fn ancestors(&self, project: &ProjectRef, tip: &str) -> ForgeResult<Vec<git::Commit>> {
+        self.recent_repository(project).await?.ancestors(tip).await
     }
 
     async fn changed_files(&self, project: &ProjectRef, before: &str, after: &str) -> ForgeResult<Vec<FileDifference>> {

@@ -98,7 +98,6 @@ impl Forge for GitLab {
             description_bytes_max: 500_000,
             has_hourly_budget: self.client.budgets.has_hourly_limit(),
             files_a_call: files::TEXTS_A_CALL,
-            simplifies_history: false,
         }
     }
 
@@ -196,8 +195,12 @@ impl Forge for GitLab {
         git::target_contains(&self.repository(project), carried).await
     }
 
-    async fn newest_commits(&self, project: &ProjectRef, start: &str, head: &str, most: usize) -> Result<Vec<git::Commit>, ForgeError> {
-        self.repository(project).range(start, head, most).await
+    async fn commits_between(&self, project: &ProjectRef, start: &str, head: &str) -> Result<Vec<git::Commit>, ForgeError> {
+        self.repository(project).range(start, head).await
+    }
+
+    async fn ancestors(&self, project: &ProjectRef, tip: &str) -> Result<Vec<git::Commit>, ForgeError> {
+        self.repository(project).ancestors(tip).await
     }
 
     async fn changed_files(&self, project: &ProjectRef, before: &str, after: &str) -> Result<Vec<FileDifference>, ForgeError> {

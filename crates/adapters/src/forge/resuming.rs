@@ -115,7 +115,7 @@ mod tests {
                 assert!(refused.is_err());
             }
             let read =
-                async |answer: Vec<u8>| forge.read_commits("newest_commits", &[commit], &commit, Box::pin(async { Ok(answer) })).await;
+                async |answer: Vec<u8>| forge.read_commits("commits_between", &[commit], &commit, Box::pin(async { Ok(answer) })).await;
 
             assert_eq!(read(first.clone()).await, Ok(first.clone()));
             assert_eq!(read(vec![2]).await, Ok(if is_kept { first } else { vec![2] }));
@@ -129,7 +129,7 @@ mod tests {
         let refused: ForgeResult<()> = forge.call(Box::pin(async { Err(ForgeError::RateLimited { retry_after_s: 1 }) })).await;
         assert!(refused.is_err());
 
-        for (method, second) in [("commits_of_file", vec![]), ("newest_commits", vec![2])] {
+        for (method, second) in [("commits_of_file", vec![]), ("commits_between", vec![2])] {
             let read = async |answer: Vec<u8>| forge.read_commits(method, &[&id], &id, Box::pin(async { Ok(answer) })).await;
             assert_eq!(read(vec![]).await, Ok(vec![]));
             assert_eq!(read(vec![2]).await, Ok(second), "{method}");

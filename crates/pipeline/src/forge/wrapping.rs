@@ -14,7 +14,8 @@ macro_rules! wrap_forge {
                 [commit] list_folder(project: &ProjectRef, commit: &str, folder: &str, depth: Depth) -> Vec<FolderEntry>;
                 [commit] read_file(project: &ProjectRef, commit: &str, path: &str, blob_id: &str) -> FileContent;
                 [commit] read_many(project: &ProjectRef, commit: &str, files: &[(String, String)]) -> Vec<String>;
-                [start, head] newest_commits(project: &ProjectRef, start: &str, head: &str, most: usize) -> Vec<Commit>;
+                [start, head] commits_between(project: &ProjectRef, start: &str, head: &str) -> Vec<Commit>;
+                [tip] ancestors(project: &ProjectRef, tip: &str) -> Vec<Commit>;
                 [head] commits_of_file(project: &ProjectRef, head: &str, path: &str, most: usize) -> Vec<Commit>;
                 [before, after] changed_files(project: &ProjectRef, before: &str, after: &str) -> Vec<FileDifference>;
             },

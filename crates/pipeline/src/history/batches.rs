@@ -1,4 +1,4 @@
-//! Without a list of commits, and after a rebase, the stored commits of the batches still show which values Muster itself has set.
+//! After a rebase, the stored commits of the batches still show which values Muster itself has set.
 
 use model::moment::Moment;
 use model::request::Change;
@@ -51,7 +51,7 @@ impl History<'_> {
         let Some(listed) = self.commits.get(commit) else { return Ok(false) };
         let batches: Vec<MergedBatch> = self.merged.values().filter(|batch| carries(&listed.message, &batch.token)).cloned().collect();
         for batch in batches {
-            match self.has_step_of(&batch, [parent, commit], path, change).await {
+            match self.is_same_step([&batch.start, &batch.head], [parent, commit], path, change).await {
                 Ok(true) if !self.forge.is_on_target(self.project, &batch.merge).await? => return Ok(true),
                 Ok(_) | Err(ForgeError::NotFound { .. }) => {}
                 Err(error) => return Err(error),
@@ -60,9 +60,10 @@ impl History<'_> {
         Ok(false)
     }
 
-    async fn has_step_of(&mut self, batch: &MergedBatch, [parent, commit]: [&str; 2], path: &str, change: &Change) -> ForgeResult<bool> {
-        let has_same_start = self.replaced(&batch.start, path, change).await? == self.replaced(parent, path, change).await?;
-        Ok(has_same_start && self.replaced(&batch.head, path, change).await? == self.replaced(commit, path, change).await?)
+    /// Whether two pairs of commits have the same old values and the same new values.
+    pub(super) async fn is_same_step(&mut self, one: [&str; 2], other: [&str; 2], path: &str, change: &Change) -> ForgeResult<bool> {
+        let has_same_start = self.replaced(one[0], path, change).await? == self.replaced(other[0], path, change).await?;
+        Ok(has_same_start && self.replaced(one[1], path, change).await? == self.replaced(other[1], path, change).await?)
     }
 
     /// The batches that may have merged after a noted head, the newest first.

@@ -8,8 +8,10 @@ use super::History;
 use crate::forge::{ForgeError, ForgeResult};
 use crate::past::{Commits, FILE_COMMITS_MAX};
 
-/// So many of the newest commits of others are compared in any case. The list of a file omits a merge that has discarded a change.
+/// So many commits of others are compared without the list of their file.
 const SINGLE_COMMITS_MAX: usize = 10;
+/// So many commits can be compared in one invocation.
+const SHORT_SEARCH_MAX: usize = 50;
 /// Each forge gives at least so many commits of a path in one call. A shorter list is complete.
 const PAGE_MIN: usize = 30;
 
@@ -18,41 +20,76 @@ pub(super) type Page = Vec<(String, Option<Moment>)>;
 impl History<'_> {
     /// The commits from the head back to `since`. `None`: the listed commits do not lead there.
     pub(super) fn line_to(&mut self, since: &str) -> Option<Vec<String>> {
-        let is_cut = self.is_cut_before(since);
-        let branch = &self.project.target_branch;
         let line = self.lines.entry(since.to_owned()).or_insert_with(|| {
-            let listed = Commits::of(self.commits.values());
-            let line = listed.former_heads(branch, &self.known, self.head, since)?;
-            // In a cut list, a merged branch can lead to `since`, while the commits of the line are missing.
-            let may_be_side = is_cut && (line != listed.first_parents(self.head) || line.iter().any(|id| listed.merges(id, branch)));
-            (!may_be_side).then(|| line.into_iter().map(str::to_owned).collect())
+            let line = Commits::of(self.commits.values()).former_heads(&self.project.target_branch, &self.known, self.head, since)?;
+            Some(line.into_iter().map(str::to_owned).collect())
         });
         line.clone()
     }
 
-    /// The positions in the line that are compared, after the head: its end, and both sides of some commits of others. These are the
-    /// newest ones, those that the history of values has, and those that may have changed the file.
-    pub(super) async fn compared(&mut self, line: &[String], path: &str) -> ForgeResult<BTreeSet<usize>> {
+    /// The positions in the line that are compared, after the head: its end, and both sides of each commit of others that may have
+    /// changed the file. `None`: they are too many, and the search is given up.
+    pub(super) async fn compared(&mut self, line: &[String], path: &str) -> ForgeResult<Option<BTreeSet<usize>>> {
         let end = line.len() - 1;
-        let of_others: Vec<usize> = (0..end).filter(|position| !self.ours.contains(&line[*position])).collect();
+        let mut of_others: Vec<usize> = (0..end).filter(|position| !self.ours.contains(&line[*position])).collect();
         // The list of a file costs a call too, so it helps only if there are more commits than files.
-        let are_many = of_others.len() > SINGLE_COMMITS_MAX + self.edits.len();
-        let of_file = if are_many { self.changes_in(line, path).await? } else { None };
-        let changing = of_file.map(|of_file| bringing(line, &Commits::of(self.commits.values()), &of_file));
+        if of_others.len() > SINGLE_COMMITS_MAX + self.edits.len()
+            && let Some(of_file) = self.changes_in(line, path).await?
+        {
+            let Some(hiding) = self.hiding_merges(line, &of_others, path).await? else { return Ok(None) };
+            let changing = self.may_change(line, &of_file, &hiding);
+            of_others.retain(|position| changing.contains(position));
+        }
 
         let mut positions = BTreeSet::from([end]);
-        for (number, position) in of_others.into_iter().enumerate() {
-            let may_change = changing.as_ref().is_none_or(|changing| changing.contains(&position));
-            if may_change || number < SINGLE_COMMITS_MAX || self.known.contains(&line[position]) {
-                positions.extend([position, position + 1]);
+        positions.extend(of_others.into_iter().flat_map(|position| [position, position + 1]));
+        positions.remove(&0);
+        Ok(self.may_compare(positions.len()).then_some(positions))
+    }
+
+    fn may_compare(&self, commits: usize) -> bool {
+        !self.gives_up || commits <= SHORT_SEARCH_MAX
+    }
+
+    /// The merges among these positions at which the list of the file can leave the line. `None`: the search is given up.
+    ///
+    /// If a merge has the file of its first parent, Git's list goes on there.
+    async fn hiding_merges(&mut self, line: &[String], positions: &[usize], path: &str) -> ForgeResult<Option<BTreeSet<usize>>> {
+        let first_parent_of_merge = |position: &usize| match self.commits.get(&line[*position])?.parents.as_slice() {
+            [first, _, ..] => Some((*position, first.clone())),
+            _ => None,
+        };
+        let merges: Vec<(usize, String)> = positions.iter().filter_map(first_parent_of_merge).collect();
+        if !self.may_compare(merges.len()) {
+            return Ok(None);
+        }
+
+        let mut hiding = BTreeSet::new();
+        for (position, first) in merges {
+            if first != line[position + 1] || self.blob(&line[position], path).await? != self.blob(&first, path).await? {
+                hiding.insert(position);
             }
         }
-        positions.remove(&0);
-        Ok(positions)
+        Ok(Some(hiding))
+    }
+
+    /// The positions of the commits that may have changed a file with these commits.
+    ///
+    /// The list of a file can omit a `hiding` merge, and the commits between that merge and the start of its branch. So these count too.
+    fn may_change(&self, line: &[String], of_file: &BTreeSet<String>, hiding: &BTreeSet<usize>) -> BTreeSet<usize> {
+        let commits = Commits::of(self.commits.values());
+        let line: Vec<&str> = line.iter().map(String::as_str).collect();
+        let mut found = BTreeSet::new();
+        for (position, brought) in commits.brought_by(&line).into_iter().enumerate() {
+            if hiding.contains(&position) || brought.ids.iter().any(|id| of_file.contains(*id)) {
+                found.extend(position..brought.fork);
+            }
+        }
+        found
     }
 
     /// The newest commits of the file. `None`: they may lack one of the line.
-    pub(super) async fn changes_in(&mut self, line: &[String], path: &str) -> ForgeResult<Option<BTreeSet<String>>> {
+    async fn changes_in(&mut self, line: &[String], path: &str) -> ForgeResult<Option<BTreeSet<String>>> {
         let oldest_of_line = line.iter().filter_map(|id| self.commits.get(id)).map(|commit| commit.committed_at).min().flatten();
 
         let mut of_file = BTreeSet::new();
@@ -84,21 +121,4 @@ impl History<'_> {
         }
         Ok(self.newest_of_path.get(path).cloned())
     }
-}
-
-/// The positions of the commits that bring one of `of_file` to the line.
-///
-/// The list of a file can omit the commits between a merge and the start of its branch. So these count too.
-fn bringing(line: &[String], commits: &Commits<'_>, of_file: &BTreeSet<String>) -> BTreeSet<usize> {
-    let line: Vec<&str> = line.iter().map(String::as_str).collect();
-    let mut found = BTreeSet::new();
-    for (position, brought) in commits.brought_by(&line).into_iter().enumerate() {
-        // A merge by `git pull` has the line as its second parent, and a list can omit that side.
-        let first_parent = commits.get(line[position]).and_then(|commit| commit.parents.first());
-        let is_pull = first_parent.map(String::as_str) != line.get(position + 1).copied();
-        if is_pull || brought.ids.iter().any(|id| of_file.contains(*id)) {
-            found.extend(position..brought.fork);
-        }
-    }
-    found
 }

@@ -43,25 +43,34 @@ impl History<'_> {
         std::iter::once(path).chain(earlier).collect()
     }
 
-    /// The commit and the path that have the file as it was at this commit. Between the two commits of a move, no path has it.
-    pub(super) fn locate(&self, commit: &str, path: &str) -> (String, String) {
+    /// The commit and the path that have the file as it was at this commit.
+    pub(super) async fn locate(&mut self, commit: &str, path: &str) -> ForgeResult<(String, String)> {
         if let Some(found) = self.removed.get(&(commit.to_owned(), path.to_owned())) {
-            return found.clone();
+            return Ok(found.clone());
         }
 
-        let mut found = (commit, path);
+        let (mut read, mut found) = (commit, path);
         for moved in self.moves.get(path).into_iter().flatten().rev() {
-            let is_later = self.commits.contains_key(&moved.commit_sha) && !self.contains(found.0, &moved.commit_sha);
+            let is_later = self.commits.contains_key(&moved.commit_sha) && !self.contains(read, &moved.commit_sha);
             if !is_later {
                 break;
             }
-            let has_begun = self.contains(found.0, &moved.before_sha);
-            found = (if has_begun { moved.before_sha.as_str() } else { found.0 }, moved.from.as_str());
+            // A move can span several commits. In them, the file has its old path, its new path, or none.
+            if self.contains(read, &moved.before_sha) {
+                self.contents.read_ids(read, &self.paths).await?;
+                if !self.contents.has(read, &moved.from) {
+                    if self.contents.has(read, found) {
+                        break;
+                    }
+                    read = &moved.before_sha;
+                }
+            }
+            found = &moved.from;
         }
-        (found.0.to_owned(), found.1.to_owned())
+        Ok((read.to_owned(), found.to_owned()))
     }
 
-    /// No list shows which moves are later than a commit that a force-push has removed, or than a skipped one. So its files say where the file was.
+    /// No list shows which moves are later than a commit that a force-push has removed. So its files say where the file was.
     pub(super) async fn find_in_removed(&mut self, commit: &str, path: &str) -> ForgeResult<()> {
         if !self.moves.contains_key(path) {
             return Ok(());
@@ -72,7 +81,7 @@ impl History<'_> {
             Err(error) => return Err(error),
         }
 
-        let (read, _) = self.locate(commit, path);
+        let (read, _) = self.locate(commit, path).await?;
         let last = self.moves[path].iter().rfind(|moved| self.contents.has(&read, &moved.from));
         if let Some(old) = last.map(|moved| moved.from.clone()) {
             self.removed.insert((commit.to_owned(), path.to_owned()), (read, old));
@@ -81,7 +90,7 @@ impl History<'_> {
     }
 
     /// Whether the listed commits lead from `tip` to `commit`.
-    fn contains(&self, tip: &str, commit: &str) -> bool {
+    pub(super) fn contains(&self, tip: &str, commit: &str) -> bool {
         let mut seen = BTreeSet::new();
         let mut open = vec![tip];
         while let Some(id) = open.pop() {
@@ -99,12 +108,7 @@ impl History<'_> {
     ///
     /// If the reader of the branch gets a move away and back at once, it sees no difference, and stores no move.
     pub(super) async fn is_away(&mut self, older: &str, newer: &str, path: &str) -> ForgeResult<bool> {
-        Ok(self.other_path(older, newer, path).await?.is_some())
-    }
-
-    /// The path of the file at `older`, if it [is away](Self::is_away).
-    pub(super) async fn other_path(&mut self, older: &str, newer: &str, path: &str) -> ForgeResult<Option<String>> {
-        let (None, Some(returned)) = (self.blob(older, path).await?, self.blob(newer, path).await?) else { return Ok(None) };
+        let (None, Some(returned)) = (self.blob(older, path).await?, self.blob(newer, path).await?) else { return Ok(false) };
 
         let commits = (older.to_owned(), newer.to_owned());
         if !self.deleted.contains_key(&commits) {
@@ -114,8 +118,8 @@ impl History<'_> {
                 files => files?,
             };
             let gone = files.into_iter().filter(|file| file.after.is_none());
-            self.deleted.insert(commits.clone(), gone.filter_map(|file| Some((file.before?, file.path))).collect());
+            self.deleted.insert(commits.clone(), gone.filter_map(|file| file.before).collect());
         }
-        Ok(self.deleted[&commits].get(&returned).cloned())
+        Ok(self.deleted[&commits].contains(&returned))
     }
 }

@@ -26,7 +26,7 @@ impl History<'_> {
     pub(super) async fn has_unread_change(&mut self, since: &str, path: &str, change: &Change) -> ForgeResult<bool> {
         for head in self.unread_heads(since, path) {
             match self.has_values_of_others(&head, since, path, change).await {
-                Ok(true) => return Ok(!self.has_values(path, change).await?),
+                Ok(true) => return Ok(true),
                 Ok(false) | Err(ForgeError::NotFound { .. }) => {}
                 Err(error) => return Err(error),
             }

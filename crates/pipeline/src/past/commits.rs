@@ -34,6 +34,18 @@ impl<'c> Commits<'c> {
         line.take(self.0.len() + 1).collect()
     }
 
+    /// The commit and its ancestors, up to those that were not listed. The walk does not enter `others`.
+    pub fn ancestors(&self, tip: &'c str, others: &BTreeSet<&str>) -> BTreeSet<&'c str> {
+        let mut reached = BTreeSet::new();
+        let mut open = vec![tip];
+        while let Some(id) = open.pop() {
+            if !others.contains(id) && reached.insert(id) {
+                open.extend(self.parents(id));
+            }
+        }
+        reached
+    }
+
     /// For each position of a line, which begins with its newest commit. The last commit brings only itself.
     pub fn brought_by(&self, line: &[&'c str]) -> Vec<Brought<'c>> {
         let end = line.len().saturating_sub(1);
@@ -62,7 +74,7 @@ impl<'c> Commits<'c> {
     }
 
     /// Whether the message of this commit says that it merges `branch`.
-    pub fn merges(&self, id: &str, branch: &str) -> bool {
+    fn merges(&self, id: &str, branch: &str) -> bool {
         self.get(id).is_some_and(|commit| merges_branch(&commit.message, branch))
     }
 

@@ -25,7 +25,7 @@ use super::{DraftScope, EffectError, Relay};
 use crate::branch;
 use crate::contents::file_ids;
 use crate::forge::{At, ForgeError, ForgeResult};
-use crate::history::History;
+use crate::history::{Changer, History};
 
 const SEND_AGAIN: &str = "send the change again with the new path";
 const OVERWRITE: &str = "to replace that value, send the change again for the new path, with \"overwrite\": true";
@@ -110,7 +110,7 @@ async fn follow_files(relay: &Relay, scope: &DraftScope<'_>, head: &str, members
         change.move_files(&new_paths);
     }
     let own: Vec<&Mark> = marks.iter().filter(|mark| following.iter().any(|(operation, _)| *operation == mark.operation_id)).collect();
-    let mut history = relay.history_since(scope.batch, scope.project, head, &following, &own).await?;
+    let mut history = relay.history_since(scope.project, head, &following, &own).await?;
     history.gives_up = scope.gives_up;
     for file in moved.values() {
         history.follow(file.earlier.iter().chain([&file.last]).cloned().collect());
@@ -296,14 +296,16 @@ impl OldPaths<'_> {
         if let Some(noted) = &mark.head_sha
             && self.id_at(noted, &mark.path).await?.is_some()
         {
-            let obstacle = self.obstacle(mark, change, &file.last.to).await?;
-            if obstacle.is_none() && (mark.overwrites || history.changer(noted, &file.last.to, following).await?.is_none()) {
-                return Ok(Fate::Follows);
+            if let Some(obstacle) = self.obstacle(mark, change, &file.last.to).await? {
+                return Ok(Fate::Refused { code: CHANGED_BY_OTHERS, reason: stopped_by(&moved, obstacle) });
             }
-            let reason = match obstacle {
-                Some(obstacle) => stopped_by(&moved, obstacle),
-                None => format!("{moved}, after this change was first sent, and a commit has also changed the value; {OVERWRITE}"),
+            let changer = if mark.overwrites { None } else { history.changer(noted, &file.last.to, following).await? };
+            let cause = match changer {
+                None => return Ok(Fate::Follows),
+                Some(Changer::Unsearched) => "Muster could not search all commits for a change of the value",
+                Some(_) => "a commit has also changed the value",
             };
+            let reason = format!("{moved}, after this change was first sent, and {cause}; {OVERWRITE}");
             return Ok(Fate::Refused { code: CHANGED_BY_OTHERS, reason });
         }
 

@@ -12,7 +12,6 @@ use model::request::{Base, Change, place_of};
 use model::state::Action;
 use shared::read::admit::rewritten::{MERGE_LOST, cure, is_lost};
 use shared::read::marks;
-use shared::read::sweep::branches;
 use shared::read::values::{Present, rollbacks};
 
 use super::{EffectError, Relay, first_runs};
@@ -35,15 +34,6 @@ pub(crate) struct Ordered {
 
 /// The code and the reason of a rejection.
 type Refusal = (&'static str, String);
-
-/// A value that a person has replaced.
-struct Replaced {
-    value: Landed,
-    /// A force-push has removed its commit, so no commit of the branch shows it.
-    is_removed: bool,
-    /// The commit that has set the present value.
-    next_sha: Option<String>,
-}
 
 impl Relay {
     /// Also adjusts the changes in `members`. Without a batch, the members still wait, and nothing is written.
@@ -70,12 +60,12 @@ impl Relay {
             Some(_) => all.iter().filter(|mark| mark.stage() == Stage::InBatch).collect(),
             None => all.iter().filter(|mark| ids.contains(&&mark.operation_id)).collect(),
         };
-        let mut history = self.history_since(batch, project, head, members, &own).await?;
+        let mut history = self.history_since(project, head, members, &own).await?;
         history.gives_up = gives_up;
         for chain in moves {
             history.follow(chain);
         }
-        let replaced = self.replaced_values(project, &own).await?;
+        let removed = self.removed_values(project, &own).await?;
         // The commits since the oldest change also serve the later ones.
         let mut oldest_first = BTreeMap::new();
         for (operation, change) in members {
@@ -85,7 +75,7 @@ impl Relay {
             }
         }
         for ((_, operation), (change, marks)) in oldest_first {
-            match judged(&mut history, &marks, &all, &replaced, change).await? {
+            match judged(&mut history, &marks, &all, &removed, change).await? {
                 // The branch has an older value, so the job must not be told that a later one stays.
                 Err((LANDED_BEFORE, _)) if self.has_lost_run(&marks, &all).await? => {
                     ordered.refused.push(Expelled { operation, code: MERGE_LOST, reason: cure(Action::Change).to_owned() });
@@ -105,7 +95,6 @@ impl Relay {
     /// The branch since the heads that these marks have noted.
     pub(super) async fn history_since<'h>(
         &'h self,
-        batch: Option<BatchId>,
         project: &'h ProjectRef,
         head: &'h str,
         members: &Members,
@@ -118,12 +107,7 @@ impl Relay {
         };
 
         let ours = marks::own_commits(&self.store, &project.path, oldest).await?;
-        let position = match batch {
-            Some(_) => Some(crate::branch::position(&self.store, project).await?),
-            None => branches::position(&self.store, &project.path, &project.target_branch).await?,
-        };
         let mut history = History::new(self, project, head, members, ours);
-        history.has_gap = position.is_some_and(|position| position.skipped_at >= Some(oldest));
         for mark in own {
             if let Some(head) = &mark.head_sha {
                 let noted_at = history.noted_at.entry(head.clone()).or_insert(mark.asked_at);
@@ -137,11 +121,11 @@ impl Relay {
         Ok(history)
     }
 
-    /// The values that Muster has recorded while these changes waited, and that a person has replaced.
-    async fn replaced_values(&self, project: &ProjectRef, own: &[&Mark]) -> Result<Vec<Replaced>, EffectError> {
+    /// The values that Muster has recorded while these changes waited, and that a force-push has removed.
+    async fn removed_values(&self, project: &ProjectRef, own: &[&Mark]) -> Result<Vec<Landed>, EffectError> {
         let Some(&oldest) = own.iter().min_by_key(|mark| mark.asked_at) else { return Ok(Vec::new()) };
         let paths = own.iter().map(|mark| mark.path.as_str()).collect();
-        let mut replaced = Vec::new();
+        let mut removed = Vec::new();
         for present in Present::in_files(&self.store, &oldest.partition_key, &paths).await? {
             if present.operation_id.is_some() || present.merged_at <= oldest.asked_at {
                 continue;
@@ -150,12 +134,12 @@ impl Relay {
             if let Some(before) = rollbacks::history(&self.store, &oldest.partition_key, &key).await?.into_iter().nth(1)
                 && before.merged_at > oldest.asked_at
                 && let Some(commit) = &before.merge_sha
+                && !self.forge.is_on_target(project, commit).await?
             {
-                let is_removed = !self.forge.is_on_target(project, commit).await?;
-                replaced.push(Replaced { value: before, is_removed, next_sha: present.merge_sha });
+                removed.push(before);
             }
         }
-        Ok(replaced)
+        Ok(removed)
     }
 
     /// Whether a force-push has removed an earlier run of this job.
@@ -181,7 +165,7 @@ async fn judged(
     history: &mut History<'_>,
     own: &[&Mark],
     all: &[Mark],
-    replaced: &[Replaced],
+    removed: &[Landed],
     change: &mut Change,
 ) -> Result<Result<Vec<Mark>, Refusal>, EffectError> {
     if let Some(hold) = held_by(own, all) {
@@ -199,9 +183,7 @@ async fn judged(
         let Some(noted) = &mark.head_sha else { continue };
         let mut doubt = "";
         let by = match history.changer(noted, &mark.path, &rest).await? {
-            None if has_lost_value(mark, replaced, history.lacks_list(noted)) && !history.has_values(&mark.path, &rest).await? => {
-                if history.lacks_list(noted) { "a commit or a force-push" } else { "a force-push" }.to_owned()
-            }
+            None if has_lost_value(mark, removed) && !history.has_values(&mark.path, &rest).await? => "a force-push".to_owned(),
             None => continue,
             Some(Changer::Commit { id, author, committed_at }) => {
                 if committed_at.is_some_and(|date| date.unix_s() < mark.asked_at.unix_s()) {
@@ -230,11 +212,9 @@ async fn judged(
     Ok(Ok(skipping))
 }
 
-/// Whether a place has had a value after this change was sent, and no listed commit can show that.
-fn has_lost_value(mark: &Mark, replaced: &[Replaced], lacks_list: bool) -> bool {
-    // The commits up to the noted head came first, also if Muster has recorded them later.
-    let is_hidden = |one: &&Replaced| one.is_removed || (lacks_list && one.next_sha != mark.head_sha);
-    replaced.iter().filter(is_hidden).any(|one| one.value.merged_at > mark.asked_at && mark.touches_value(&one.value))
+/// Whether a place has had one of these values after this change was sent.
+fn has_lost_value(mark: &Mark, removed: &[Landed]) -> bool {
+    removed.iter().any(|value| value.merged_at > mark.asked_at && mark.touches_value(value))
 }
 
 /// The change with only these of its places.

@@ -9,10 +9,8 @@ use model::decide::settle::settlement::Start;
 use model::files::BaseFiles;
 use model::ids::BatchId;
 use places::Places;
-use shared::read::marks;
 use shared::read::settle::batch::{self, Batch};
 use shared::read::settle::corrections;
-use shared::read::values::Present;
 use shared::store::Store;
 use shared::transactions::settle::note_look::{Found, NoteLook};
 use shared::{BoxFuture, StoreError};
@@ -23,9 +21,6 @@ use crate::forge::trailer::carries;
 use crate::forge::{ForgeError, ForgeResult, ProjectRef};
 use crate::history::History;
 use crate::relay::{EffectError, Relay, project_of};
-
-/// For an hour after the reader of the branch has skipped commits, a comparison goes on without a list of commits that fails.
-const GAP_US: i64 = 3_600_000_000;
 
 /// Compares the batch with the present head of its target branch.
 ///
@@ -133,24 +128,18 @@ async fn compare_with(relay: &Relay, batch: &Batch, head: &str) -> Result<Start,
     }
     let mut members = batch::contents(&relay.store, batch.id).await?;
     let mut history = History::new(relay, &project, head, &members, Vec::new());
-    let position = branch::position(&relay.store, &project).await?;
-    let has_gap = position.skipped_at >= Some(position.now.plus_us(-GAP_US));
-    history.has_gap = has_gap;
     history.gives_up = batch.state().overdue.is_some();
-    let commits = history.list(compared).await?;
+    let Some(commits) = history.list(compared).await? else { return Ok(Start::Outdated) };
     // A replica of the forge can answer with an old head.
-    if commits.is_empty() && head != compared && !has_gap {
+    if commits.is_empty() && head != compared {
         return Err(ForgeError::Busy { detail: format!("it gave the old head {head}") }.into());
     }
     // The batch was merged or cherry-picked. The settlement finds that, because it asks Git before it gives a batch up.
     if commits.values().any(|commit| carries(&commit.message, &batch.token.hex())) {
         return Ok(Start::Outdated);
     }
-    if commits.is_empty() && has_recorded_commit(&relay.store, batch, &members).await? {
-        return Ok(Start::Outdated);
-    }
-    // A value needs two commits to go away and come back. Without a list, their number is not known.
-    if commits.len() != 1 {
+    // A value needs two commits to go away and come back.
+    if commits.len() > 1 {
         history.read_recorded().await?;
         if has_changed_value(&mut history, compared, &members).await? {
             return Ok(Start::Outdated);
@@ -181,15 +170,6 @@ fn has_other_file(places: &Places, start: &BaseFiles, head: &BaseFiles) -> bool 
         (Some(Ok(old)), Some(Ok(new))) => old != new && branch::moves::is_other_file(std::slice::from_ref(places), path, old, new),
         _ => false,
     })
-}
-
-/// Without a list of commits, the history of values still shows that a person has changed the key of a member after the claim.
-async fn has_recorded_commit(store: &Store, batch: &Batch, members: &Members) -> Result<bool, StoreError> {
-    let own = marks::of_ids(store, &Vec::from_iter(members.iter().map(|(operation, _)| operation.as_str()))).await?;
-    let paths = own.iter().map(|mark| mark.path.as_str()).collect();
-    let mut later = Present::in_files(store, &batch.partition, &paths).await?;
-    later.retain(|value| value.operation_id.is_none() && value.merged_at >= batch.created_at && value.merge_sha != batch.start_sha);
-    Ok(later.iter().any(|value| own.iter().any(|mark| mark.touches_value(value))))
 }
 
 async fn has_changed_value(history: &mut History<'_>, since: &str, members: &Members) -> ForgeResult<bool> {

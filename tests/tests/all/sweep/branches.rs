@@ -1,8 +1,8 @@
 //! One reader follows each target branch.
 
 mod costly {
+    mod ancestors;
     mod calls;
-    mod file_commits;
     mod former_heads;
     mod late_merges;
     mod notes;

@@ -29,6 +29,9 @@ pub async fn all_changed_files_are_listed_and_one_costs_few_calls(kind: ForgeKin
     let of_moved = forge.commits_of_file(project, &third, "a/b/old", 5).await.expect("a list");
     assert_eq!((&of_moved[0].id, &of_moved[0].parents), (&second, &vec![first.clone()]), "the commit that has deleted a path");
 
+    let ancestors = forge.ancestors(project, &second).await.expect("a list");
+    assert_eq!((&ancestors[0].id, &ancestors[0].parents, &ancestors[1].id), (&second, &vec![first.clone()], &first));
+
     tested.force_push(&first).await;
     let backward = forward.map(|file| FileDifference { path: file.path, before: file.after, after: file.before });
     assert_eq!(forge.changed_files(project, &second, &first).await.expect("a list"), backward);

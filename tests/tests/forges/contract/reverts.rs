@@ -8,13 +8,13 @@ use serde_json::json;
 use super::reviewers::SHOP;
 use crate::handlers::Handlers;
 
-pub fn text(tag: &str, replicas: &str) -> String {
+fn text(tag: &str, replicas: &str) -> String {
     format!("tag: {tag}\n\n# Set by people.\n\nreplicas: {replicas}\n")
 }
 
 /// A change of `tag` waits. A person sets `away` and brings the old text back. Then a branch with other replicas is merged, and more
 /// commits follow. Returns the message of the rejection, or `None` if the change gets a merge request.
-pub async fn rejection(kind: ForgeKind, away: &str, later_commits: usize) -> Option<String> {
+async fn rejection(kind: ForgeKind, away: &str) -> Option<String> {
     let tested = TestForge::new(kind).await;
     let start = tested.push("main", &[(SHOP, Some(&text("v40", "one")))]).await;
     let muster = Handlers::new(&tested).await;
@@ -29,7 +29,7 @@ pub async fn rejection(kind: ForgeKind, away: &str, later_commits: usize) -> Opt
     let side = tested.git(&[&commit_tree[..], &["-p", &start]].concat()).await;
     let merge = tested.git(&[&commit_tree[..], &["-p", &revert, "-p", side.trim()]].concat()).await;
     let repository = tested.git(&["rev-parse", "--absolute-git-dir"]).await;
-    add_empty_commits(repository.trim().as_ref(), merge.trim(), later_commits);
+    add_empty_commits(repository.trim().as_ref(), merge.trim(), 1_100);
     tested.push("main", &[("notes.txt", Some("later"))]).await;
 
     muster.order("resume", json!({ "partition": "default" })).await;
@@ -43,11 +43,11 @@ pub async fn rejection(kind: ForgeKind, away: &str, later_commits: usize) -> Opt
 }
 
 pub async fn a_revert_behind_a_merge_and_a_thousand_commits_stays(kind: ForgeKind) {
-    let said = rejection(kind, &text("hotfix", "one"), 1_100).await;
+    let said = rejection(kind, &text("hotfix", "one")).await;
     assert!(
         said.as_ref().is_some_and(|said| said.starts_with("commit ") && said.contains("changed access/apps/shop.yaml tag")),
         "{said:?}"
     );
 
-    assert_eq!(rejection(kind, &text("v40", "many"), 1_100).await, None);
+    assert_eq!(rejection(kind, &text("v40", "many")).await, None);
 }

@@ -65,9 +65,13 @@ impl Repository<'_> {
         encoded(&format!("refs/heads/{}", self.target_branch))
     }
 
-    pub async fn range(&self, start: &str, head: &str, most: usize) -> ForgeResult<Vec<Commit>> {
+    pub async fn range(&self, start: &str, head: &str) -> ForgeResult<Vec<Commit>> {
         let query = format!("sha={head}&not={start}&limit={}&files=false&{BRIEF}", self.gitea.page_size().await?);
-        newest_commits(self, start, self.commits(&query).await?, most).await
+        newest_commits(self, start, self.commits(&query).await?).await
+    }
+
+    pub async fn ancestors(&self, tip: &str) -> ForgeResult<Vec<Commit>> {
+        Ok(self.commits(&format!("sha={tip}&limit={}&files=false&{BRIEF}", self.gitea.page_size().await?)).await?.0)
     }
 
     pub async fn commits_of_file(&self, head: &str, path: &str, most: usize) -> ForgeResult<Vec<Commit>> {

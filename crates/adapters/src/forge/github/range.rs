@@ -2,7 +2,9 @@
 //!
 //! The route `commits` lists all ancestors of one commit. So Muster reads the ancestors of both ends until they meet.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
+
+use pipeline::past::Commits;
 
 use super::repository::Repository;
 use crate::forge::ForgeResult;
@@ -18,13 +20,13 @@ impl Repository<'_> {
         if head == start {
             return Ok(Vec::new());
         }
-        let mut listed = Listed { start, of_head: self.ancestors(head, FIRST_PAGE_SIZE, 1).await?, of_start: Vec::new() };
+        let mut listed = Listed { start, of_head: self.page(head, FIRST_PAGE_SIZE, 1).await?, of_start: Vec::new() };
         if !listed.has_met() {
             listed.of_head.clear();
             for page in 1..=most.div_ceil(PAGE_SIZE) {
-                listed.of_head.extend(self.ancestors(head, PAGE_SIZE, page).await?);
+                listed.of_head.extend(self.page(head, PAGE_SIZE, page).await?);
                 if !listed.has_start() && listed.of_start.len() == (page - 1) * PAGE_SIZE {
-                    listed.of_start.extend(self.ancestors(start, PAGE_SIZE, page).await?);
+                    listed.of_start.extend(self.page(start, PAGE_SIZE, page).await?);
                 }
                 if listed.has_met() || listed.of_head.len() < page * PAGE_SIZE {
                     break;
@@ -35,7 +37,11 @@ impl Repository<'_> {
         Ok(listed.of_head.iter().filter(|commit| !old.contains(commit.id.as_str())).cloned().collect())
     }
 
-    async fn ancestors(&self, tip: &str, size: usize, page: usize) -> ForgeResult<Vec<Commit>> {
+    pub async fn ancestors(&self, tip: &str) -> ForgeResult<Vec<Commit>> {
+        self.page(tip, PAGE_SIZE, 1).await
+    }
+
+    async fn page(&self, tip: &str, size: usize, page: usize) -> ForgeResult<Vec<Commit>> {
         let listed: Vec<ListedCommit> = self.get("list commits", &format!("commits?sha={tip}&per_page={size}&page={page}")).await?;
         Ok(listed.into_iter().map(Commit::from).collect())
     }
@@ -50,16 +56,7 @@ struct Listed<'l> {
 impl Listed<'_> {
     /// The start and its known ancestors.
     fn old(&self) -> BTreeSet<&str> {
-        let all = self.of_head.iter().chain(&self.of_start);
-        let parents: BTreeMap<&str, &[String]> = all.map(|commit| (commit.id.as_str(), &commit.parents[..])).collect();
-        let mut old = BTreeSet::new();
-        let mut reached = vec![self.start];
-        while let Some(id) = reached.pop() {
-            if old.insert(id) {
-                reached.extend(parents.get(id).copied().unwrap_or_default().iter().map(String::as_str));
-            }
-        }
-        old
+        Commits::of(self.of_head.iter().chain(&self.of_start)).ancestors(self.start, &BTreeSet::new())
     }
 
     fn has_start(&self) -> bool {

@@ -44,7 +44,7 @@ impl Git for Repository<'_> {
             Some(other) => other.to_owned(),
             None => self.target_head().await?,
         };
-        Ok(self.first_page(&other, head).await?.0)
+        Ok(self.first_page(&format!("{other}..{head}")).await?.0)
     }
 
     async fn existing_paths(&self, commit: &str, paths: &[PathQuery]) -> ForgeResult<BTreeMap<String, ExistingFile>> {
@@ -58,13 +58,16 @@ impl Git for Repository<'_> {
 
 impl Repository<'_> {
     /// Empty also if GitLab does not know `start`.
-    pub async fn range(&self, start: &str, head: &str, most: usize) -> ForgeResult<Vec<git::Commit>> {
-        git::newest_commits(self, start, self.first_page(start, head).await?, most).await
+    pub async fn range(&self, start: &str, head: &str) -> ForgeResult<Vec<git::Commit>> {
+        git::newest_commits(self, start, self.first_page(&format!("{start}..{head}")).await?).await
     }
 
-    async fn first_page(&self, start: &str, head: &str) -> ForgeResult<(Vec<git::Commit>, Option<String>)> {
-        let range = format!("{start}..{head}");
-        let reply = self.get("list commits", &with_query("repository/commits", &[("ref_name", &range), ("per_page", "100")])).await?;
+    pub async fn ancestors(&self, tip: &str) -> ForgeResult<Vec<git::Commit>> {
+        Ok(self.first_page(tip).await?.0)
+    }
+
+    async fn first_page(&self, range: &str) -> ForgeResult<(Vec<git::Commit>, Option<String>)> {
+        let reply = self.get("list commits", &with_query("repository/commits", &[("ref_name", range), ("per_page", "100")])).await?;
         let commits: Vec<Commit> = self.required(&reply, &format!("commits {range}"))?;
         Ok((commits.into_iter().map(Into::into).collect(), reply.next_page))
     }

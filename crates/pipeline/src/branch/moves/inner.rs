@@ -136,8 +136,8 @@ impl Search<'_> {
         let mut origin = Origin { commit: head.to_owned(), file: file.clone() };
         'paths: loop {
             let path = origin.file.0.clone();
-            let NewCommits { commits: own, has_common, .. } =
-                new_commits_of_file(self.project.at(&*self.relay.forge, &origin.commit), other, &[&path]).await?;
+            let NewCommits { commits: own, has_common } =
+                new_commits_of_file(self.project.at(&*self.relay.forge, &origin.commit), other, &path).await?;
             for commit in own {
                 let parent = match &commit.parents[..] {
                     [] => return Ok(None),

@@ -6,7 +6,7 @@ use shared::read::moves::{self, FileMove};
 
 use super::stopped_by;
 use crate::branch;
-use crate::forge::{At, ForgeError, ForgeResult};
+use crate::forge::{At, ForgeResult};
 use crate::past::commits_from;
 use crate::relay::{EffectError, Relay};
 
@@ -45,8 +45,5 @@ async fn was_sent_before(head: At<'_>, mark: &Mark, moved: &FileMove) -> ForgeRe
         return Ok(true);
     }
 
-    match commits_from(head, noted).await {
-        Err(ForgeError::NotFound { .. }) => Ok(false),
-        commits => Ok(commits?.contains(&moved.before_sha)),
-    }
+    Ok(commits_from(head, noted).await?.contains(&moved.before_sha))
 }

@@ -140,8 +140,8 @@ async fn assert_is_given_up(journey: &Journey, build: &OperationId, other: &Oper
     assert_eq!(journey.status_of(other).await, "MERGED");
 }
 
-/// Returns a build, and a change of another file. People then change another key of the build's file 100 times.
-async fn behind_many_commits() -> (Journey, OperationId, OperationId) {
+#[tokio::test]
+async fn a_search_that_never_ends_stops_only_its_own_change() {
     let journey = shop().await;
     push(&journey, &[("access/apps/cart.yaml", "tag: v1\n")]).await;
     let build = sent(&journey, job(41, &[("tag", "v41")])).await;
@@ -149,25 +149,42 @@ async fn behind_many_commits() -> (Journey, OperationId, OperationId) {
     for number in 0..100 {
         by_hand(&journey, "main", &text("v40", &format!("r{}", number % 2))).await;
     }
-    (journey, build, other)
-}
-
-#[tokio::test]
-async fn a_search_that_never_ends_stops_only_its_own_change() {
-    let (journey, build, other) = behind_many_commits().await;
     pipeline::branch::follow_all(&journey.relay).await;
     assert_is_given_up(&journey, &build, &other, 40).await;
 }
 
 #[tokio::test]
-async fn a_list_of_the_branch_that_always_fails_stops_only_the_change_that_needs_it() {
-    let (journey, build, other) = behind_many_commits().await;
-    let start = journey.forge.git(&["rev-parse", "main~100"]).expect("a commit");
+async fn a_list_that_never_ends_stops_only_the_change_that_needs_it() {
+    let journey = shop().await;
+    push(&journey, &[("access/apps/cart.yaml", "tag: v1\n")]).await;
+    let build = sent(&journey, job(41, &[("tag", "v41")])).await;
+    let start = journey.forge.git(&["rev-parse", "main"]).expect("a head");
+    muster_tests::forge::add_empty_commits(journey.forge.repository(), "main^0", 4_000);
+    pipeline::branch::follow_all(&journey.relay).await;
+    push(&journey, &[("notes.txt", "Later.")]).await;
+    let other = sent(&journey, set("cart", &[("tag", "v2")])).await;
+
     journey.forge.inject(Fault::broken("GET", &format!("ref_name={start}..")).times(1_000));
-    for _ in 0..4 {
+    assert_is_given_up(&journey, &build, &other, 35).await;
+}
+
+#[tokio::test]
+async fn a_page_that_always_fails_stops_only_the_change_that_needs_it() {
+    for status in [500, 422] {
+        let journey = shop().await;
+        push(&journey, &[("access/apps/cart.yaml", "tag: v1\n")]).await;
+        let build = sent(&journey, job(41, &[("tag", "v41")])).await;
+        let start = journey.forge.git(&["rev-parse", "main"]).expect("a head");
+        muster_tests::forge::add_empty_commits(journey.forge.repository(), "main^0", 150);
         pipeline::branch::follow_all(&journey.relay).await;
+        let other = sent(&journey, set("cart", &[("tag", "v2")])).await;
+        push(&journey, &[("notes.txt", "Later.")]).await;
+        pipeline::branch::follow_all(&journey.relay).await;
+
+        // The range from the start fails, and so does the page of its ancestors.
+        journey.forge.inject(Fault::new("GET", &format!("ref_name={start}"), FaultEffect::json(status, "{}")).times(1_000));
+        assert_is_given_up(&journey, &build, &other, 1_000).await;
     }
-    assert_is_given_up(&journey, &build, &other, 1_000).await;
 }
 
 #[tokio::test]

@@ -177,27 +177,19 @@ async fn a_revert_counts_also_behind_the_second_merge_of_one_branch() {
     }
 }
 
-/// No list of the file has such a merge. It counts if it is among the newest commits, or if the history of values has it.
+/// The list of the file has neither the merge nor the commit that it discards.
 #[tokio::test]
 async fn a_merge_that_discards_a_hotfix_is_a_revert() {
-    for is_recorded in [false, true] {
+    for (discarded, end) in [(text("hotfix", "one"), "REJECTED changed_by_others"), (text("v40", "two"), "MERGED")] {
         let journey = shop().await;
-        assert_ends(&journey, &sent(&journey, job(40, &[("tag", "v39")])).await, "MERGED").await;
         let tag = sent(&journey, job(41, &[("tag", "v41")])).await;
         journey.forge.push_as("ben", "side", &[("notes.txt", Some("x"))], "Add notes").await.expect("a push");
-        push_notes(&journey, if is_recorded { 0 } else { 14 }).await;
-        by_hand(&journey, "main", &text("hotfix", "one")).await;
-        if is_recorded {
-            follow_all(&journey.relay).await;
-        }
+        by_hand(&journey, "main", &discarded).await;
         merge_side(&journey);
-        if is_recorded {
-            follow_all(&journey.relay).await;
-            push_notes(&journey, 14).await;
-        }
+        push_notes(&journey, 14).await;
 
         list_only(&journey, &[]);
-        assert_ends(&journey, &tag, "REJECTED changed_by_others").await;
+        assert_ends(&journey, &tag, end).await;
     }
 }
 
@@ -279,24 +271,95 @@ async fn a_cherry_pick_of_a_batch_that_the_branch_has_is_a_commit_by_hand() {
     assert_eq!(file(&journey, SHOP), text("v41", "one"));
 }
 
+/// A force-push has removed the noted head, and the key has no history.
 #[tokio::test]
-async fn the_history_shows_an_unlisted_revert_behind_3000_commits() {
-    for (away, end) in [(text("hotfix", "one"), "REJECTED changed_by_others"), (text("v39", "two"), "MERGED")] {
+async fn a_revert_counts_also_after_a_force_push() {
+    for (away, end) in [(text("hotfix", "one"), "REJECTED changed_by_others: commit"), (text("v40", "two"), "MERGED")] {
         let journey = shop().await;
-        assert_ends(&journey, &sent(&journey, job(40, &[("tag", "v39")])).await, "MERGED").await;
+        push(&journey, &[("notes.txt", "A mistake.")]).await;
         let tag = sent(&journey, job(41, &[("tag", "v41")])).await;
-        for content in [away, text("v39", "one")] {
-            by_hand(&journey, "main", &content).await;
-            follow_all(&journey.relay).await;
-        }
-        for _ in 0..4 {
-            muster_tests::forge::add_empty_commits(journey.forge.repository(), "main^0", 800);
-            follow_all(&journey.relay).await;
-        }
+        journey.forge.git(&["update-ref", "refs/heads/main", "main^"]).expect("a force-push");
+        by_hand(&journey, "main", &away).await;
+        by_hand(&journey, "main", &text("v40", "one")).await;
 
-        list_only(&journey, &[]);
         assert_ends(&journey, &tag, end).await;
     }
+}
+
+#[tokio::test]
+async fn a_force_push_that_repeats_older_commits_rejects_no_change() {
+    for (tags, is_reworded, has_range) in
+        [(["hotfix", "v40"], false, true), (["hotfix", "v40"], false, false), (["v38", "v39"], true, true)]
+    {
+        let journey = shop().await;
+        let start = journey.forge.git(&["rev-parse", "main"]).expect("a head");
+        push(&journey, &[("notes.txt", "A mistake.")]).await;
+        let commit = async |tag, message: &str| {
+            journey.forge.push_as("dora", "main", &[(SHOP, Some(&text(tag, "one")))], message).await.expect("a push");
+        };
+        for tag in tags {
+            commit(tag, tag).await;
+        }
+        let build = sent(&journey, job(41, &[("tag", "v41")])).await;
+
+        let noted = journey.forge.git(&["rev-parse", "main"]).expect("a head");
+        journey.forge.git(&["update-ref", "refs/heads/main", &start]).expect("a force-push");
+        for tag in tags {
+            commit(tag, if is_reworded { "Set the tag" } else { tag }).await;
+        }
+        follow_all(&journey.relay).await;
+        if !has_range {
+            for range in [format!("..{noted}"), format!("{noted}..")] {
+                journey.forge.inject(Fault::broken("GET", &range).times(1_000));
+            }
+        }
+        assert_ends(&journey, &build, "MERGED").await;
+    }
+}
+
+/// The web editor of a forge gives each commit of a file the same message, as `by_hand` does.
+#[tokio::test]
+async fn a_revert_after_a_force_push_counts_also_with_the_message_of_a_removed_commit() {
+    let journey = shop().await;
+    by_hand(&journey, "main", &text("v40", "a mistake")).await;
+    let tag = sent(&journey, job(41, &[("tag", "v41")])).await;
+    journey.forge.git(&["update-ref", "refs/heads/main", "main^"]).expect("a force-push");
+    by_hand(&journey, "main", &text("hotfix", "one")).await;
+    let revert = by_hand(&journey, "main", &text("v40", "one")).await;
+
+    assert_ends(&journey, &tag, &format!("REJECTED changed_by_others: commit {revert} by dora")).await;
+}
+
+#[tokio::test]
+async fn a_revert_counts_also_below_the_copies_of_a_rebase() {
+    let journey = shop().await;
+    let start = journey.forge.git(&["rev-parse", "main"]).expect("a head");
+    let come_and_go = async |tag| {
+        by_hand(&journey, "main", &text(tag, "one")).await;
+        by_hand(&journey, "main", &text("v40", "one")).await
+    };
+    come_and_go("test").await;
+    let tag = sent(&journey, job(41, &[("tag", "v41")])).await;
+
+    journey.forge.git(&["update-ref", "refs/heads/main", &start]).expect("a force-push");
+    let revert = come_and_go("hotfix").await;
+    come_and_go("test").await;
+    assert_ends(&journey, &tag, &format!("REJECTED changed_by_others: commit {revert} by dora")).await;
+}
+
+#[tokio::test]
+async fn the_merge_of_an_old_branch_with_other_files_needs_no_long_search() {
+    let journey = shop().await;
+    journey.forge.push_as("ben", "side", &[("notes.txt", Some("x"))], "Add notes").await.expect("a push");
+    let tag = sent(&journey, job(41, &[("tag", "v41")])).await;
+    muster_tests::forge::add_empty_commits(journey.forge.repository(), "main^0", 200);
+    merge_side(&journey);
+    follow_all(&journey.relay).await;
+
+    let before = journey.relay.forge.calls();
+    assert_ends(&journey, &tag, "MERGED").await;
+    let calls = journey.relay.forge.calls() - before;
+    assert!(calls < 100, "{calls}");
 }
 
 fn merge_side_after_old_date(journey: &Journey) {
@@ -323,32 +386,11 @@ async fn a_revert_in_a_copied_file_counts_also_behind_a_commit_with_an_old_date(
     assert_ends(&journey, &tag, &format!("REJECTED changed_by_others: commit {revert} by dora")).await;
 }
 
-/// Without a list of the branch, no date is known. But the list of the file shows the revert behind an older commit.
-#[tokio::test]
-async fn a_build_waits_for_the_list_of_the_branch_if_that_of_its_file_is_out_of_order() {
-    let journey = shop().await;
-    let tag = sent(&journey, job(41, &[("tag", "v41")])).await;
-    let start = journey.forge.git(&["rev-parse", "main"]).expect("a head");
-    journey.forge.inject(Fault::broken("GET", &format!("ref_name={start}..")).times(1_000));
-    journey.forge.push_as("ben", "side", &[("notes.txt", Some("x"))], "Add notes").await.expect("a push");
-    by_hand(&journey, "main", &text("hotfix", "one")).await;
-    by_hand(&journey, "main", &text("v40", "one")).await;
-    merge_side_after_old_date(&journey);
-    for _ in 0..4 {
-        follow_all(&journey.relay).await;
-    }
-
-    journey.round().await;
-    assert_eq!((journey.status_of(&tag).await.as_str(), journey.forge.merge_requests().len()), ("IN_BATCH", 0));
-}
-
 /// Git lists by date. So the merged branch leads it to the old commits of the file, before it passes the commit from 2020.
 #[tokio::test]
 async fn a_revert_counts_also_behind_a_commit_with_an_old_date() {
     let rejected = "REJECTED changed_by_others: commit";
-    let unsearched = "REJECTED changed_by_others: Muster could not search";
-    let stories =
-        [(100, 14, "hotfix", rejected), (0, 1_100, "hotfix", rejected), (0, 1_100, "v40", "MERGED"), (100, 3_100, "hotfix", unsearched)];
+    let stories = [(100, 14, "hotfix", rejected), (0, 1_100, "hotfix", rejected), (0, 1_100, "v40", "MERGED")];
     for (old_commits, later_commits, away, end) in stories {
         println!("{old_commits} {later_commits} {away}");
         let journey = shop().await;
@@ -371,21 +413,14 @@ async fn a_branch_from_the_noted_head_hides_no_revert_behind_a_cut_list() {
     let rejected = "REJECTED changed_by_others: commit";
     let merge = (["main", "side"], "Merge");
     let pull = (["side", "main"], "Merge branch 'main' of git.example.com:acme/access");
-    let stories = [
-        (1_100, merge, "main", rejected),
-        (1_100, merge, "side", "MERGED"),
-        (1_100, pull, "main", rejected),
-        (3_100, merge, "main", "REJECTED changed_by_others"),
-        (3_100, pull, "main", "REJECTED changed_by_others"),
-    ];
-    for (later_commits, (parents, message), reverting, end) in stories {
-        println!("{later_commits} {parents:?} {reverting}");
+    for ((parents, message), reverting, end) in [(merge, "main", rejected), (merge, "side", "MERGED"), (pull, "main", rejected)] {
+        println!("{parents:?} {reverting}");
         let journey = shop().await;
         let tag = sent(&journey, job(41, &[("tag", "v41")])).await;
         journey.forge.git(&["branch", "side", "main"]).expect("a branch");
         by_hand(&journey, reverting, &text("hotfix", "one")).await;
         by_hand(&journey, reverting, &text("v40", "one")).await;
-        muster_tests::forge::add_empty_commits(journey.forge.repository(), "main^0", later_commits);
+        muster_tests::forge::add_empty_commits(journey.forge.repository(), "main^0", 1_300);
         journey.forge.push_as("ben", "side", &[("notes.txt", Some("x"))], "Add notes").await.expect("a push");
         put_commit(&journey, "side", &parents, message);
 

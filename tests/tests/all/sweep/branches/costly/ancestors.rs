@@ -1,13 +1,14 @@
-//! If the forge does not list the commits of the branch, those of a file show a value that came and went between two reads.
+//! If the forge does not list a range of commits, the ancestors of the head show a value that came and went between two reads.
 
-use local::gitlab::{Fault, PipelinePlan};
+use local::gitlab::{Fault, FaultEffect, PipelinePlan};
 use model::ids::OperationId;
 use muster_tests::journey::{Journey, stop_at};
+use pipeline::past::Pages;
 use pipeline::settlement::Progress;
 use serde_json::json;
 
 use crate::places::push;
-use crate::sweep::branches::{break_list, follow, git, pass_pipeline, skip_list};
+use crate::sweep::branches::{break_list, follow, git, main_branch, pass_pipeline, skip_list};
 use crate::values::costly::incidents::{assert_ends, by_hand, sent, shop, text};
 use crate::values::{SHOP, job};
 
@@ -103,6 +104,34 @@ async fn a_merged_branch_with_an_older_value_stops_no_build() {
     assert_ends(&journey, &build, "MERGED").await;
 }
 
+/// The branch of the merge began more than a page before the noted head.
+#[tokio::test]
+async fn a_value_that_came_and_went_counts_only_on_the_side_that_was_the_target_branch() {
+    let pull = "Merge branch 'main' of git.example.com:acme/access";
+    let stories = [
+        ("side", ["main", "side"], "Merge", "MERGED"),
+        ("main", ["main", "side"], "Merge", REJECTED),
+        ("main", ["side", "main"], pull, REJECTED),
+    ];
+    for (reverting, [first, second], message, end) in stories {
+        println!("{reverting} {message}");
+        let journey = shop().await;
+        journey.forge.push_as("ben", "side", &[("notes.txt", Some("x"))], "Add notes").await.expect("a push");
+        muster_tests::forge::add_empty_commits(journey.forge.repository(), "main^0", 250);
+        let build = sent(&journey, job(41, &[("tag", "v41")])).await;
+        break_list(&journey, &follow(&journey).await);
+
+        for tag in ["hotfix", "v40"] {
+            by_hand(&journey, reverting, &text(tag, "one")).await;
+        }
+        let merge = git(&journey, &["commit-tree", "side^{tree}", "-p", first, "-p", second, "-m", message]);
+        git(&journey, &["update-ref", "refs/heads/main", merge.trim()]);
+        skip_list(&journey).await;
+
+        assert_ends(&journey, &build, end).await;
+    }
+}
+
 #[tokio::test]
 async fn a_revert_of_the_build_before_stops_the_next_one_also_if_its_value_returns() {
     let journey = shop().await;
@@ -136,6 +165,35 @@ async fn a_revert_at_the_old_path_of_a_moved_file_stops_a_build() {
 }
 
 #[tokio::test]
+async fn a_revert_at_the_new_path_of_a_moved_file_stops_a_build() {
+    for (away, end) in [(text("hotfix", "one"), REJECTED), (text("v40", "two"), "MERGED")] {
+        let (journey, build) = waiting_build().await;
+        let first = text("v40", "one");
+        commit(&journey, &[(SHOP, None), (STORE, Some(&first))]).await;
+        commit(&journey, &[(STORE, Some(&away))]).await;
+        commit(&journey, &[(STORE, Some(&first))]).await;
+        skip_list(&journey).await;
+
+        assert_ends(&journey, &build, end).await;
+    }
+}
+
+/// The first page of the merged branch reaches the first commit of the repository.
+#[tokio::test]
+async fn the_ancestors_of_an_old_merged_branch_are_not_new() {
+    let journey = shop().await;
+    journey.forge.push_as("ben", "side", &[("notes.txt", Some("x"))], "Add notes").await.expect("a push");
+    muster_tests::forge::add_empty_commits(journey.forge.repository(), "main^0", 450);
+    let since = git(&journey, &["rev-parse", "main"]);
+    let merge = git(&journey, &["commit-tree", "side^{tree}", "-p", "main", "-p", "side", "-m", "Merge"]);
+    break_list(&journey, since.trim());
+
+    let project = main_branch();
+    let listed = Pages::default().after(project.at(&*journey.relay.forge, merge.trim()), since.trim(), false).await;
+    assert_eq!(listed.expect("an answer").expect("a list").len(), 2);
+}
+
+#[tokio::test]
 async fn a_commit_before_a_build_does_not_stop_it_after_a_move() {
     let journey = shop().await;
     let moved = text("v39", "one");
@@ -149,7 +207,7 @@ async fn a_commit_before_a_build_does_not_stop_it_after_a_move() {
 }
 
 #[tokio::test]
-async fn after_a_force_push_the_history_shows_a_revert() {
+async fn a_revert_after_a_force_push_stops_a_build() {
     let journey = shop().await;
     assert_ends(&journey, &sent(&journey, job(39, &[("tag", "v39")])).await, "MERGED").await;
     push(&journey, &[("notes.txt", "A mistake.\n")]).await;
@@ -187,7 +245,7 @@ async fn an_open_batch_does_not_fit_after_a_revert_between_two_reads() {
 }
 
 #[tokio::test]
-async fn a_build_waits_for_the_list_of_the_branch_if_that_of_its_file_fills_a_page() {
+async fn a_revert_counts_also_behind_a_page_of_ancestors() {
     let (journey, build) = waiting_build().await;
     by_hand(&journey, "main", &text("hotfix", "one")).await;
     let revert = by_hand(&journey, "main", &text("v40", "one")).await;
@@ -196,17 +254,11 @@ async fn a_build_waits_for_the_list_of_the_branch_if_that_of_its_file_fills_a_pa
     }
     skip_list(&journey).await;
 
-    let _ = claim_round::handle(&journey.relay, json!({ "partition": "default" }), stop_at()).await;
-    assert_eq!((journey.status_of(&build).await.as_str(), journey.forge.merge_requests().len()), ("IN_BATCH", 0));
-
-    journey.forge.clear_faults();
-    journey.world.age_seconds(60).await;
-    journey.sweep().await;
     assert_ends(&journey, &build, &format!("{REJECTED}: commit {revert} by dora")).await;
 }
 
 #[tokio::test]
-async fn a_build_waits_while_the_commits_of_its_file_fail_too() {
+async fn a_build_waits_while_the_ancestors_fail_too() {
     for (away, end) in [(text("hotfix", "one"), REJECTED), (text("v40", "two"), "MERGED")] {
         let (journey, build) = waiting_build().await;
         by_hand(&journey, "main", &away).await;
@@ -214,13 +266,30 @@ async fn a_build_waits_while_the_commits_of_its_file_fail_too() {
         push(&journey, &[("notes.txt", "Later.\n")]).await;
         skip_list(&journey).await;
 
-        journey.forge.inject(Fault::broken("GET", "shop.yaml&per_page=").times(1_000));
+        journey.forge.inject(Fault::broken("GET", "/repository/commits?").times(1_000));
         let _ = claim_round::handle(&journey.relay, json!({ "partition": "default" }), stop_at()).await;
         assert_eq!((journey.status_of(&build).await.as_str(), journey.forge.merge_requests().len()), ("IN_BATCH", 0));
 
         journey.forge.clear_faults();
         journey.world.age_seconds(60).await;
         journey.sweep().await;
+        assert_ends(&journey, &build, end).await;
+    }
+}
+
+/// A replica of the forge can lack the head. That is no force-push.
+#[tokio::test]
+async fn a_range_that_the_forge_does_not_find_hides_no_revert() {
+    for (away, end) in [(text("hotfix", "one"), REJECTED), (text("v40", "two"), "MERGED")] {
+        let journey = shop().await;
+        let build = sent(&journey, job(41, &[("tag", "v41")])).await;
+        let start = follow(&journey).await;
+        by_hand(&journey, "main", &away).await;
+        by_hand(&journey, "main", &text("v40", "one")).await;
+        follow(&journey).await;
+
+        let lacking = FaultEffect::json(404, r#"{"message":"404 Commit Not Found"}"#);
+        journey.forge.inject(Fault::new("GET", &format!("ref_name={start}.."), lacking).times(1_000));
         assert_ends(&journey, &build, end).await;
     }
 }
