@@ -4472,19 +4472,82 @@
   replacement: "line.len() < 2_000"
   killers: [values::costly::reverts::a_revert_counts_also_below_the_copies_of_a_rebase]
 
+- id: R-away-followed
+  what: "a file is followed to a path that no stored move has"
+  file: crates/pipeline/src/history/away.rs
+  text: "file.after.as_ref() == Some(&blob)"
+  replacement: "file.path == blob"
+  killers: [sweep::branches::costly::ancestors::only_a_revert_of_its_key_stops_a_build_while_the_file_has_another_name]
+
+- id: R-away-compared
+  what: "each commit is compared while the file is away"
+  file: crates/pipeline/src/history/away.rs
+  text: "!is_away && !may_leave"
+  replacement: "!may_leave || is_away && position == 0"
+  killers: [values::costly::reverts::a_revert_at_another_path_counts_also_if_the_list_of_the_file_has_only_the_renames]
+
+- id: R-away-edited
+  what: "a rename with an edit is followed within a move"
+  file: crates/pipeline/src/history/away.rs
+  text: "paths.is_empty() && is_within_move"
+  replacement: "path.is_empty()"
+  killers: [sweep::branches::costly::ancestors::only_a_revert_of_its_key_stops_a_build_while_the_file_has_another_name]
+
+- id: R-away-swapped-back
+  what: "a build lands after two swaps"
+  file: crates/pipeline/src/relay/old_paths/taken.rs
+  text: "moved.from == mark.path"
+  replacement: "moved.from.is_empty()"
+  killers: [values::recording::costly::replaced_files::a_swap_and_its_return_stop_a_build_only_with_a_revert]
+
+- id: R-away-between-swaps
+  what: "only the moves after the admission count"
+  file: crates/pipeline/src/relay/old_paths/taken.rs
+  text: "was_sent_before(head, mark, moved, gives_up).await?"
+  replacement: "gives_up || moved.id > 0"
+  killers: [values::recording::costly::replaced_files::a_build_that_is_sent_between_two_swaps_does_not_land_in_the_other_file]
+
+- id: R-rewritten-once
+  what: "a removed commit has only one copy"
+  file: crates/pipeline/src/history/rewritten.rs
+  text: "removed.swap_remove(original)"
+  replacement: "removed.rotate_left(original)"
+  killers: [values::costly::reverts::a_revert_counts_also_below_the_copies_of_a_rebase]
+
 - id: R-move-old-path
   what: "an edit at the old path counts within a move of several commits"
   file: crates/pipeline/src/history/moved.rs
-  text: "!self.contents.has(read, &moved.from)"
-  replacement: "!read.is_empty()"
-  killers: [sweep::branches::costly::ancestors::a_revert_at_the_old_path_of_a_moved_file_stops_a_build]
+  text: "is_own(from, after)"
+  replacement: "is_own(from, read)"
+  killers: [sweep::branches::costly::ancestors::a_revert_between_the_copy_and_the_deletion_of_a_file_stops_a_build]
 
 - id: R-move-new-path
   what: "an edit at the new path counts within a move of several commits"
   file: crates/pipeline/src/history/moved.rs
-  text: "self.contents.has(read, found)"
-  replacement: "found.is_empty()"
-  killers: [sweep::branches::costly::ancestors::a_revert_at_the_new_path_of_a_moved_file_stops_a_build]
+  text: "is_own(found, before)"
+  replacement: "is_own(found, read)"
+  killers: [values::recording::costly::replaced_files::a_swap_and_its_return_stop_a_build_only_with_a_revert]
+
+- id: R-move-other-file
+  what: "the other file of a swap does not count"
+  file: crates/pipeline/src/history/moved.rs
+  text: "Some(id) != self.contents.id(other, path)"
+  replacement: "id != other"
+  killers: [values::recording::costly::replaced_files::a_swap_and_its_return_stop_a_build_only_with_a_revert]
+
+- id: R-since-empty-list
+  what: "an empty list of a file that exists does not count as complete"
+  file: crates/pipeline/src/history/line.rs
+  text: "listed_path == path"
+  replacement: "listed_path.is_empty()"
+  killers: [values::costly::reverts::a_revert_counts_also_behind_many_commits]
+
+- id: R-list-taken-path
+  what: "a build whose path has another file is rejected if the search is given up"
+  file: crates/pipeline/src/relay/old_paths.rs
+  text: "at, &at_taken, scope.gives_up"
+  replacement: "at, &at_taken, false"
+  killers: [values::costly::long_searches::a_page_that_always_fails_lets_no_build_land_in_another_file]
 
 - id: R-since-time-to-disarm
   what: "a comparison leaves time to cancel the auto-merge"

@@ -1,5 +1,6 @@
 //! Finds out whether the places of a change have got other values on the target branch, and by whose commit.
 
+mod away;
 mod batches;
 mod line;
 mod lists;
@@ -25,7 +26,7 @@ use shared::store::Store;
 
 use self::batches::MergedBatch;
 use self::line::Page;
-use crate::forge::{Commit, Forge, ForgeError, ForgeResult, ProjectRef};
+use crate::forge::{Commit, FileDifference, Forge, ForgeError, ForgeResult, ProjectRef};
 use crate::past::{Commits, Contents, Pages};
 use crate::relay::Relay;
 
@@ -69,10 +70,10 @@ pub struct History<'h> {
     before_own_commits: BTreeSet<String>,
     /// What the reader of the branch has not done yet, the oldest first.
     unread: Vec<Work>,
-    /// The commits that follow those in `starts`.
+    /// The commits that follow the starts in `forks`.
     commits: BTreeMap<String, Commit>,
-    /// For each listed start: the first parents of the head, down to a commit that the start contains. `None`: the list was given up.
-    starts: BTreeMap<String, Option<Vec<String>>>,
+    /// For each listed start: the commit at which the first parents of the head leave its list. `None`: the list was given up.
+    forks: BTreeMap<String, Option<String>>,
     pages: Pages,
     contents: Contents<'h>,
     /// By path and blob id. So a text is parsed once for all changes.
@@ -85,10 +86,10 @@ pub struct History<'h> {
     has_failed_path: bool,
     /// By the present path of a file: its moves, the oldest first.
     moves: BTreeMap<String, Vec<FileMove>>,
-    /// By a commit that a force-push has removed, and the present path of a file: the commit and the path that have it.
-    removed: BTreeMap<(String, String), (String, String)>,
-    /// By two commits: the blob ids of the paths that only the first one has.
-    deleted: BTreeMap<(String, String), BTreeSet<String>>,
+    /// By a commit and the present path of a file, if the stored moves do not lead to it: the commit and the path that have it.
+    located: BTreeMap<(String, String), (String, String)>,
+    /// By two commits.
+    differences: BTreeMap<(String, String), Vec<FileDifference>>,
 }
 
 impl<'h> History<'h> {
@@ -123,7 +124,7 @@ impl<'h> History<'h> {
             before_own_commits: BTreeSet::new(),
             unread: Vec::new(),
             commits: BTreeMap::new(),
-            starts: BTreeMap::new(),
+            forks: BTreeMap::new(),
             pages: Pages::default(),
             contents: Contents::new(&*relay.forge, project),
             entries: BTreeMap::new(),
@@ -131,8 +132,8 @@ impl<'h> History<'h> {
             newest_of_path: BTreeMap::new(),
             has_failed_path: false,
             moves: BTreeMap::new(),
-            removed: BTreeMap::new(),
-            deleted: BTreeMap::new(),
+            located: BTreeMap::new(),
+            differences: BTreeMap::new(),
         }
     }
 

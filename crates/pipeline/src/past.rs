@@ -15,13 +15,10 @@ pub use pages::Pages;
 pub const FILE_COMMITS_MAX: usize = 100;
 
 /// The ids of `since`, and of each later commit up to the head. A move has followed `since` if its `before_sha` is among them.
-pub async fn commits_from(head: At<'_>, since: &str) -> ForgeResult<BTreeSet<String>> {
-    let mut ids = BTreeSet::from([since.to_owned()]);
-    if since != head.commit {
-        let later = Pages::default().after(head, since, false).await?;
-        ids.extend(later.into_iter().flatten().map(|commit| commit.id));
-    }
-    Ok(ids)
+/// `None`: the search is given up.
+pub async fn commits_from(head: At<'_>, since: &str, gives_up: bool) -> ForgeResult<Option<BTreeSet<String>>> {
+    let later = if since == head.commit { Some(Vec::new()) } else { Pages::default().after(head, since, gives_up).await? };
+    Ok(later.map(|later| later.into_iter().map(|commit| commit.id).chain([since.to_owned()]).collect()))
 }
 
 /// The commits of a file that the head contains, and another commit does not.

@@ -1,6 +1,6 @@
 //! What the sweep follows and counts: branches, merges and the state of the forge.
 
-mod branches;
+pub mod branches;
 mod charts;
 mod forge_circuit;
 mod looks;

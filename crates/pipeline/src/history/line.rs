@@ -44,10 +44,11 @@ impl History<'_> {
         let mut positions = BTreeSet::from([end]);
         positions.extend(of_others.into_iter().flat_map(|position| [position, position + 1]));
         positions.remove(&0);
+        self.find_while_away(line, &mut positions, path).await?;
         Ok(self.may_compare(positions.len()).then_some(positions))
     }
 
-    fn may_compare(&self, commits: usize) -> bool {
+    pub(super) fn may_compare(&self, commits: usize) -> bool {
         !self.gives_up || commits <= SHORT_SEARCH_MAX
     }
 
@@ -95,6 +96,10 @@ impl History<'_> {
         let mut of_file = BTreeSet::new();
         for listed_path in Vec::from_iter(self.paths_of(path).into_iter().map(str::to_owned)) {
             let Some(page) = self.newest_commits_of(&listed_path).await? else { return Ok(None) };
+            // A replica of the forge that lacks the head lists nothing.
+            if page.is_empty() && listed_path == path && self.blob(self.head, path).await?.is_some() {
+                return Ok(None);
+            }
             // Git lists by date, so a commit with an old date delays all commits behind it. The page can end before them, and GitLab
             // can follow the file to another path before them.
             let is_out_of_order = page.iter().any(|(id, date)| *date > oldest_of_line && !self.commits.contains_key(id));

@@ -14,14 +14,14 @@ impl History<'_> {
             return Ok(Some(&self.commits));
         }
 
-        if !self.starts.contains_key(since) {
+        if !self.forks.contains_key(since) {
             let listed = self.pages.after(self.project.at(self.forge, self.head), since, self.gives_up).await?;
-            let line = listed.as_ref().map(|listed| Commits::of(listed).first_parents(self.head).into_iter().map(str::to_owned).collect());
-            self.starts.insert(since.to_owned(), line);
+            let fork = listed.as_ref().and_then(|listed| Commits::of(listed).first_parents(self.head).pop().map(str::to_owned));
+            self.forks.insert(since.to_owned(), fork);
             self.commits.extend(listed.into_iter().flatten().map(|commit| (commit.id.clone(), commit)));
             self.look_below_heads();
         }
-        Ok(self.starts[since].is_some().then_some(&self.commits))
+        Ok(self.forks[since].is_some().then_some(&self.commits))
     }
 
     /// Others may have added commits to the branch of a batch, so Muster's commit can lie below its head. A head that merges the target

@@ -45,27 +45,36 @@ impl History<'_> {
 
     /// The commit and the path that have the file as it was at this commit.
     pub(super) async fn locate(&mut self, commit: &str, path: &str) -> ForgeResult<(String, String)> {
-        if let Some(found) = self.removed.get(&(commit.to_owned(), path.to_owned())) {
+        if let Some(found) = self.located.get(&(commit.to_owned(), path.to_owned())) {
             return Ok(found.clone());
         }
 
         let (mut read, mut found) = (commit, path);
-        for moved in self.moves.get(path).into_iter().flatten().rev() {
-            let is_later = self.commits.contains_key(&moved.commit_sha) && !self.contains(read, &moved.commit_sha);
+        let chain = self.moves.get(path).map(Vec::as_slice).unwrap_or_default();
+        // A swap has two steps with the same commits, and no commit has the path between them.
+        for steps in chain.chunk_by(|one, next| one.commit_sha == next.commit_sha).rev() {
+            let FileMove { from, before_sha: before, commit_sha: after, .. } = &steps[0];
+            let is_later = self.commits.contains_key(after) && !self.contains(read, after);
             if !is_later {
                 break;
             }
+
             // A move can span several commits. In them, the file has its old path, its new path, or none.
-            if self.contains(read, &moved.before_sha) {
-                self.contents.read_ids(read, &self.paths).await?;
-                if !self.contents.has(read, &moved.from) {
-                    if self.contents.has(read, found) {
-                        break;
-                    }
-                    read = &moved.before_sha;
+            if read != before && self.contains(read, before) {
+                for commit in [read, before, after] {
+                    self.contents.read_ids(commit, &self.paths).await?;
+                }
+                // Another file can have the old path after the move, and the new path before it.
+                let is_own = |path, other| self.contents.id(read, path).is_some_and(|id| Some(id) != self.contents.id(other, path));
+                let (has_old_path, has_new_path) = (is_own(from, after), is_own(found, before));
+                if has_new_path && (!has_old_path || self.contents.has(after, from)) {
+                    break;
+                }
+                if !has_old_path {
+                    read = before;
                 }
             }
-            found = &moved.from;
+            found = from;
         }
         Ok((read.to_owned(), found.to_owned()))
     }
@@ -84,7 +93,7 @@ impl History<'_> {
         let (read, _) = self.locate(commit, path).await?;
         let last = self.moves[path].iter().rfind(|moved| self.contents.has(&read, &moved.from));
         if let Some(old) = last.map(|moved| moved.from.clone()) {
-            self.removed.insert((commit.to_owned(), path.to_owned()), (read, old));
+            self.located.insert((commit.to_owned(), path.to_owned()), (read, old));
         }
         Ok(())
     }
@@ -102,24 +111,5 @@ impl History<'_> {
             }
         }
         false
-    }
-
-    /// Whether `older` has the content of the file at `newer` only at another path. A deleted file has no such path.
-    ///
-    /// If the reader of the branch gets a move away and back at once, it sees no difference, and stores no move.
-    pub(super) async fn is_away(&mut self, older: &str, newer: &str, path: &str) -> ForgeResult<bool> {
-        let (None, Some(returned)) = (self.blob(older, path).await?, self.blob(newer, path).await?) else { return Ok(false) };
-
-        let commits = (older.to_owned(), newer.to_owned());
-        if !self.deleted.contains_key(&commits) {
-            // A forge can refuse a large comparison for good. The file then counts as deleted, so that no batch waits for ever.
-            let files = match self.forge.changed_files(self.project, older, newer).await {
-                Err(ForgeError::NotFound { .. } | ForgeError::Refused { .. } | ForgeError::Unexpected { .. }) => Vec::new(),
-                files => files?,
-            };
-            let gone = files.into_iter().filter(|file| file.after.is_none());
-            self.deleted.insert(commits.clone(), gone.filter_map(|file| file.before).collect());
-        }
-        Ok(self.deleted[&commits].contains(&returned))
     }
 }

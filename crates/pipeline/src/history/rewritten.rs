@@ -21,8 +21,9 @@ impl History<'_> {
 
     /// A rebase or a squash can set the present values again. So only the commits after the first one with these values count.
     async fn changer_in_new_commits(&mut self, since: &str, path: &str, change: &Change) -> ForgeResult<Option<Changer>> {
+        let Some(fork) = self.forks.get(since).cloned().flatten() else { return Ok(None) };
         // A value needs two commits to go away and come back.
-        let Some(line) = self.starts.get(since).cloned().flatten().filter(|line| line.len() > 2) else { return Ok(None) };
+        let Some(line) = self.line_to(&fork).filter(|line| line.len() > 2) else { return Ok(None) };
         let Some(present) = self.replaced(self.head, path, change).await? else { return Ok(None) };
         let Some(compared) = self.compared(&line, path).await? else { return Ok(Some(Changer::Unsearched)) };
 
@@ -42,18 +43,17 @@ impl History<'_> {
         path: &str,
         change: &Change,
     ) -> ForgeResult<Option<Changer>> {
-        let mut removed = Vec::new();
+        let mut originals = None;
         loop {
             let changer = self.changer_in_line(line, path, change).await?;
             let Some(Changer::Commit { id, .. }) = &changer else { return Ok(changer) };
-            if removed.is_empty() {
-                let head = self.project.at(self.forge, self.head);
-                let Some(listed) = self.pages.removed(head, since, self.gives_up).await? else { return Ok(Some(Changer::Unsearched)) };
-                removed = listed;
+            if originals.is_none() {
+                originals = self.pages.removed(self.project.at(self.forge, self.head), since, self.gives_up).await?;
             }
-            if !self.is_copy(id, &removed, path, change).await? {
-                return Ok(changer);
-            }
+            let Some(removed) = &mut originals else { return Ok(Some(Changer::Unsearched)) };
+            let Some(original) = self.original_of(id, removed, path, change).await? else { return Ok(changer) };
+            // A rebase copies each commit once. A second commit of that kind is new.
+            removed.swap_remove(original);
 
             let bringing = line.iter().rposition(|commit| self.contains(commit, id)).unwrap_or(0);
             line = &line[bringing + 1..];
@@ -63,17 +63,19 @@ impl History<'_> {
         }
     }
 
-    /// Whether one of the removed commits has the author, the message, and the old and new values of this commit.
-    async fn is_copy(&mut self, id: &str, removed: &[Commit], path: &str, change: &Change) -> ForgeResult<bool> {
+    /// The position of a removed commit with the author, the message, and the old and new values of this commit.
+    async fn original_of(&mut self, id: &str, removed: &[Commit], path: &str, change: &Change) -> ForgeResult<Option<usize>> {
         let copy = self.commits[id].clone();
-        for original in removed.iter().filter(|commit| commit.author == copy.author && commit.message == copy.message) {
+        for (position, original) in
+            removed.iter().enumerate().filter(|(_, commit)| commit.author == copy.author && commit.message == copy.message)
+        {
             let (Some(before), Some(before_copy)) = (original.parents.first(), copy.parents.first()) else { continue };
             self.find_in_removed(before, path).await?;
             self.find_in_removed(&original.id, path).await?;
             if self.is_same_step([before, &original.id], [before_copy, id], path, change).await? {
-                return Ok(true);
+                return Ok(Some(position));
             }
         }
-        Ok(false)
+        Ok(None)
     }
 }

@@ -95,7 +95,7 @@ async fn follow_files(relay: &Relay, scope: &DraftScope<'_>, head: &str, members
 
     let is_member = |mark: &Mark| members.iter().any(|(operation, _)| *operation == mark.operation_id);
     let at_taken: Vec<&Mark> = marks.iter().filter(|mark| taken.contains(mark.path.as_str()) && is_member(mark)).collect();
-    let mut refused = Box::pin(taken::refused(relay, at, &at_taken)).await?;
+    let mut refused = Box::pin(taken::refused(relay, at, &at_taken, scope.gives_up)).await?;
     if moved.is_empty() {
         return Ok(refused);
     }

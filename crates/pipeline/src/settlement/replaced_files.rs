@@ -63,11 +63,11 @@ async fn search(
         return Ok(Vec::new());
     }
     let head = At { commit: &head, ..at };
-    let from_start = commits_from(head, start).await?;
+    let from_start = commits_from(head, start, false).await?.unwrap_or_default();
     chains.retain(|_, chain| chain[0].commit_sha != start && from_start.contains(&chain[0].commit_sha));
 
     // A file that has moved only after the merge was still at its path.
-    let from_merge = commits_from(head, at.commit).await?;
+    let from_merge = commits_from(head, at.commit, false).await?.unwrap_or_default();
     chains.retain(|_, chain| !from_merge.contains(&chain[0].before_sha));
 
     Ok(with_files(at, chains).await?)

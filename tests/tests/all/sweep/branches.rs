@@ -31,7 +31,7 @@ fn main_branch() -> ProjectRef {
     ProjectRef::new("acme/access", Some(forge::PROJECT_ID), "main")
 }
 
-async fn follow(journey: &Journey) -> String {
+pub async fn follow(journey: &Journey) -> String {
     branch::follow(&journey.relay, &main_branch()).await.expect("a head")
 }
 
@@ -109,11 +109,11 @@ async fn pass_pipeline(journey: &Journey, batch: BatchId) {
 }
 
 /// Each list of the commits after `start` fails.
-fn break_list(journey: &Journey, start: &str) {
+pub fn break_list(journey: &Journey, start: &str) {
     journey.forge.inject(Fault::broken("GET", &format!("ref_name={start}..")).times(1_000));
 }
 
-async fn skip_list(journey: &Journey) {
+pub async fn skip_list(journey: &Journey) {
     deadline::until("a read without the list", async || branch::follow(&journey.relay, &main_branch()).await.ok()).await;
     assert_eq!(skips(journey).await.len(), 1);
 }

@@ -11,7 +11,7 @@ use crate::past::commits_from;
 use crate::relay::{EffectError, Relay};
 
 /// `own`: the marks of the members at paths that a file has left, and that the head has.
-pub(super) async fn refused(relay: &Relay, head: At<'_>, own: &[&Mark]) -> Result<Vec<Expelled>, EffectError> {
+pub(super) async fn refused(relay: &Relay, head: At<'_>, own: &[&Mark], gives_up: bool) -> Result<Vec<Expelled>, EffectError> {
     let mut refused: Vec<Expelled> = Vec::new();
     if own.is_empty() {
         return Ok(refused);
@@ -19,6 +19,7 @@ pub(super) async fn refused(relay: &Relay, head: At<'_>, own: &[&Mark]) -> Resul
 
     let paths = own.iter().map(|mark| mark.path.as_str()).collect();
     let chains = moves::onwards(&relay.store, &head.project.path, &head.project.target_branch, &paths).await?;
+    let arrivals = moves::backwards(&relay.store, &head.project.path, &head.project.target_branch, &paths).await?;
     let places = branch::places_of(&relay.store, head.project).await?;
     for mark in own {
         let chain = chains.get(&mark.path).map(Vec::as_slice).unwrap_or_default();
@@ -27,7 +28,10 @@ pub(super) async fn refused(relay: &Relay, head: At<'_>, own: &[&Mark]) -> Resul
             continue;
         }
 
-        if was_sent_before(head, mark, first).await? && !branch::moves::has_returned(head, &places, first).await? {
+        if has_moved_back(head, mark, arrivals.get(&mark.path).map(Vec::as_slice).unwrap_or_default(), gives_up).await? {
+            continue;
+        }
+        if was_sent_before(head, mark, first, gives_up).await? && !branch::moves::has_returned(head, &places, first).await? {
             let moved = last.in_words(&mark.path);
             let reason = stopped_by(&moved, "another file has the old path now");
             refused.push(Expelled { operation: mark.operation_id.clone(), code: CHANGED_BY_OTHERS, reason });
@@ -36,7 +40,20 @@ pub(super) async fn refused(relay: &Relay, head: At<'_>, own: &[&Mark]) -> Resul
     Ok(refused)
 }
 
-async fn was_sent_before(head: At<'_>, mark: &Mark, moved: &FileMove) -> ForgeResult<bool> {
+/// Whether the file that has the path now had it at the admission too, as after two swaps. `moves`: those of that file, the newest first.
+async fn has_moved_back(head: At<'_>, mark: &Mark, moves: &[FileMove], gives_up: bool) -> ForgeResult<bool> {
+    if moves.iter().all(|moved| moved.from != mark.path) {
+        return Ok(false);
+    }
+    for moved in moves.iter().rev() {
+        if was_sent_before(head, mark, moved, gives_up).await? {
+            return Ok(moved.from == mark.path);
+        }
+    }
+    Ok(false)
+}
+
+async fn was_sent_before(head: At<'_>, mark: &Mark, moved: &FileMove, gives_up: bool) -> ForgeResult<bool> {
     let Some(noted) = &mark.head_sha else { return Ok(false) };
     if noted == head.commit || moved.found_at < mark.asked_at {
         return Ok(false);
@@ -45,5 +62,6 @@ async fn was_sent_before(head: At<'_>, mark: &Mark, moved: &FileMove) -> ForgeRe
         return Ok(true);
     }
 
-    Ok(commits_from(head, noted).await?.contains(&moved.before_sha))
+    // Muster has found the move after the admission. Without the commits, that order counts.
+    Ok(commits_from(head, noted, gives_up).await?.is_none_or(|commits| commits.contains(&moved.before_sha)))
 }

@@ -18,7 +18,9 @@ use shared::BoxFuture;
 
 use super::incidents::{assert_ends, by_hand, sent, shop, text};
 use crate::places::{finish, push};
-use crate::values::job;
+use crate::values::{SHOP, job};
+
+const UNSEARCHED: &str = "Muster could not search all commits";
 
 /// The time of the invocation ends after a number of calls. So the speed of the machine decides nothing.
 struct Slow {
@@ -123,7 +125,7 @@ async fn a_batch_with_too_many_files_for_one_invocation_is_halved_and_blames_nob
 }
 
 /// The first batch ends at its time limit. The second one rejects the build, so that the other request lands.
-async fn assert_is_given_up(journey: &Journey, build: &OperationId, other: &OperationId, calls: u64) {
+async fn assert_is_given_up(journey: &Journey, build: &OperationId, other: &OperationId, calls: u64, reason: &str) {
     let first = journey.world.claimed("first").await;
     for _ in 0..7 {
         assert!(is_open_in_new_process_after(journey, first, calls).await);
@@ -136,7 +138,7 @@ async fn assert_is_given_up(journey: &Journey, build: &OperationId, other: &Oper
         assert!(is_open_in_new_process_after(journey, second, calls).await);
     }
     assert!(!is_open_in_new_process_after(journey, second, calls).await);
-    assert_ends(journey, build, "REJECTED changed_by_others: Muster could not search all commits").await;
+    assert_ends(journey, build, &format!("REJECTED changed_by_others: {reason}")).await;
     assert_eq!(journey.status_of(other).await, "MERGED");
 }
 
@@ -150,7 +152,7 @@ async fn a_search_that_never_ends_stops_only_its_own_change() {
         by_hand(&journey, "main", &text("v40", &format!("r{}", number % 2))).await;
     }
     pipeline::branch::follow_all(&journey.relay).await;
-    assert_is_given_up(&journey, &build, &other, 40).await;
+    assert_is_given_up(&journey, &build, &other, 40, UNSEARCHED).await;
 }
 
 #[tokio::test]
@@ -165,7 +167,7 @@ async fn a_list_that_never_ends_stops_only_the_change_that_needs_it() {
     let other = sent(&journey, set("cart", &[("tag", "v2")])).await;
 
     journey.forge.inject(Fault::broken("GET", &format!("ref_name={start}..")).times(1_000));
-    assert_is_given_up(&journey, &build, &other, 35).await;
+    assert_is_given_up(&journey, &build, &other, 35, UNSEARCHED).await;
 }
 
 #[tokio::test]
@@ -183,8 +185,26 @@ async fn a_page_that_always_fails_stops_only_the_change_that_needs_it() {
 
         // The range from the start fails, and so does the page of its ancestors.
         journey.forge.inject(Fault::new("GET", &format!("ref_name={start}"), FaultEffect::json(status, "{}")).times(1_000));
-        assert_is_given_up(&journey, &build, &other, 1_000).await;
+        assert_is_given_up(&journey, &build, &other, 1_000, UNSEARCHED).await;
     }
+}
+
+#[tokio::test]
+async fn a_page_that_always_fails_lets_no_build_land_in_another_file() {
+    let journey = shop().await;
+    let (fax, chat) = ("tag: v40\nimage: fax\nport: 80\n", "tag: v40\nimage: chat\nport: 81\n");
+    push(&journey, &[("access/apps/cart.yaml", "tag: v1\n"), (SHOP, fax), ("access/apps/store.yaml", chat)]).await;
+    pipeline::branch::follow_all(&journey.relay).await;
+    let build = sent(&journey, job(41, &[("tag", "v41")])).await;
+    let start = journey.forge.git(&["rev-parse", "main"]).expect("a head");
+    muster_tests::forge::add_empty_commits(journey.forge.repository(), "main^0", 150);
+    pipeline::branch::follow_all(&journey.relay).await;
+    push(&journey, &[(SHOP, chat), ("access/apps/store.yaml", fax)]).await;
+    pipeline::branch::follow_all(&journey.relay).await;
+    let other = sent(&journey, set("cart", &[("tag", "v2")])).await;
+
+    journey.forge.inject(Fault::broken("GET", &format!("ref_name={start}")).times(1_000));
+    assert_is_given_up(&journey, &build, &other, 1_000, &format!("{SHOP} has moved")).await;
 }
 
 #[tokio::test]

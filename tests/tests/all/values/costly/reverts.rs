@@ -99,7 +99,8 @@ async fn two_commits_that_cancel_each_other_reject_only_a_change_of_their_key() 
 
 #[tokio::test]
 async fn a_revert_counts_also_behind_many_commits() {
-    for lists_files in [true, false] {
+    // A replica that lacks the head lists nothing.
+    for list_of_file in [None, Some(FaultEffect::json(500, "{}")), Some(FaultEffect::json(200, "[]"))] {
         let journey = shop().await;
         let tag = sent(&journey, job(41, &[("tag", "v41")])).await;
         let replicas = sent(&journey, job(1, &[("replicas", "two")])).await;
@@ -108,8 +109,8 @@ async fn a_revert_counts_also_behind_many_commits() {
         for number in 0..14 {
             push(&journey, &[("notes.txt", &number.to_string())]).await;
         }
-        if !lists_files {
-            journey.forge.inject(Fault::broken("GET", "shop.yaml&per_page=100").times(1_000));
+        if let Some(effect) = list_of_file {
+            journey.forge.inject(Fault::new("GET", "shop.yaml&per_page=100", effect).times(1_000));
         }
 
         assert_ends(&journey, &tag, &format!("REJECTED changed_by_others: commit {revert} by dora")).await;
@@ -141,9 +142,12 @@ fn merge_side(journey: &Journey) {
     put_commit(journey, "side", &["main", "side"], "Merge");
 }
 
-/// The list of the shop's file has only these commits, as on GitHub and Gitea.
+/// The list of the shop's file has only these commits and the first one, as on GitHub and Gitea.
 fn list_only(journey: &Journey, commits: &[&str]) {
-    let listed = Vec::from_iter(commits.iter().map(|id| json!({ "id": id, "parent_ids": [], "message": "Work", "author_name": "ben" })));
+    let first = journey.forge.git(&["log", "--diff-filter=A", "--format=%H", "-1", "main", "--", SHOP]).expect("a commit");
+    let listed = Vec::from_iter(
+        commits.iter().chain([&first.as_str()]).map(|id| json!({ "id": id, "parent_ids": [], "message": "Work", "author_name": "ben" })),
+    );
     journey.forge.inject(Fault::new("GET", "shop.yaml&per_page=100", FaultEffect::json(200, &json!(listed).to_string())).times(1_000));
 }
 
@@ -191,6 +195,26 @@ async fn a_merge_that_discards_a_hotfix_is_a_revert() {
         list_only(&journey, &[]);
         assert_ends(&journey, &tag, end).await;
     }
+}
+
+/// GitHub and Gitea do not follow a path through renames.
+#[tokio::test]
+async fn a_revert_at_another_path_counts_also_if_the_list_of_the_file_has_only_the_renames() {
+    const STORE: &str = "access/apps/store.yaml";
+    let journey = shop().await;
+    let tag = sent(&journey, job(41, &[("tag", "v41")])).await;
+    let first = text("v40", "one");
+    let rename =
+        async |from, to| journey.forge.push_as("dora", "main", &[(from, None), (to, Some(&first))], "Rename").await.expect("a push");
+    let away = rename(SHOP, STORE).await;
+    for tag in ["hotfix", "v40"] {
+        push(&journey, &[(STORE, &text(tag, "one"))]).await;
+    }
+    let back = rename(STORE, SHOP).await;
+    push_notes(&journey, 14).await;
+
+    list_only(&journey, &[&back, &away]);
+    assert_ends(&journey, &tag, "REJECTED changed_by_others: commit").await;
 }
 
 #[tokio::test]
@@ -317,6 +341,23 @@ async fn a_force_push_that_repeats_older_commits_rejects_no_change() {
     }
 }
 
+#[tokio::test]
+async fn a_revert_after_a_force_push_counts_only_on_the_side_that_was_the_target_branch() {
+    let pull = "Merge branch 'main' of git.example.com:acme/access";
+    for (message, end) in [(pull, "REJECTED changed_by_others: commit"), ("Merge", "MERGED")] {
+        let journey = shop().await;
+        push(&journey, &[("notes.txt", "A mistake.")]).await;
+        let tag = sent(&journey, job(41, &[("tag", "v41")])).await;
+        journey.forge.git(&["update-ref", "refs/heads/main", "main^"]).expect("a force-push");
+        journey.forge.push_as("ben", "side", &[("notes.txt", Some("x"))], "Add notes").await.expect("a push");
+        by_hand(&journey, "main", &text("hotfix", "one")).await;
+        by_hand(&journey, "main", &text("v40", "one")).await;
+        put_commit(&journey, "side", &["side", "main"], message);
+
+        assert_ends(&journey, &tag, end).await;
+    }
+}
+
 /// The web editor of a forge gives each commit of a file the same message, as `by_hand` does.
 #[tokio::test]
 async fn a_revert_after_a_force_push_counts_also_with_the_message_of_a_removed_commit() {
@@ -332,19 +373,41 @@ async fn a_revert_after_a_force_push_counts_also_with_the_message_of_a_removed_c
 
 #[tokio::test]
 async fn a_revert_counts_also_below_the_copies_of_a_rebase() {
-    let journey = shop().await;
-    let start = journey.forge.git(&["rev-parse", "main"]).expect("a head");
-    let come_and_go = async |tag| {
-        by_hand(&journey, "main", &text(tag, "one")).await;
-        by_hand(&journey, "main", &text("v40", "one")).await
-    };
-    come_and_go("test").await;
-    let tag = sent(&journey, job(41, &[("tag", "v41")])).await;
+    for old_tag in ["test", "hotfix"] {
+        let journey = shop().await;
+        let start = journey.forge.git(&["rev-parse", "main"]).expect("a head");
+        let come_and_go = async |tag| {
+            by_hand(&journey, "main", &text(tag, "one")).await;
+            by_hand(&journey, "main", &text("v40", "one")).await
+        };
+        come_and_go(old_tag).await;
+        let tag = sent(&journey, job(41, &[("tag", "v41")])).await;
 
-    journey.forge.git(&["update-ref", "refs/heads/main", &start]).expect("a force-push");
-    let revert = come_and_go("hotfix").await;
-    come_and_go("test").await;
-    assert_ends(&journey, &tag, &format!("REJECTED changed_by_others: commit {revert} by dora")).await;
+        journey.forge.git(&["update-ref", "refs/heads/main", &start]).expect("a force-push");
+        push(&journey, &[("notes.txt", "The new base.")]).await;
+        let revert = come_and_go("hotfix").await;
+        come_and_go(old_tag).await;
+        assert_ends(&journey, &tag, &format!("REJECTED changed_by_others: commit {revert} by dora")).await;
+    }
+}
+
+#[tokio::test]
+async fn a_revert_in_a_file_that_a_force_push_renames_stops_only_a_change_of_its_key() {
+    const STORE: &str = "access/apps/store.yaml";
+    let journey = shop().await;
+    push(&journey, &[("notes.txt", "A mistake.")]).await;
+    let tag = sent(&journey, job(41, &[("tag", "v41")])).await;
+    let replicas = sent(&journey, job(1, &[("replicas", "two")])).await;
+    follow_all(&journey.relay).await;
+
+    journey.forge.git(&["update-ref", "refs/heads/main", "main^"]).expect("a force-push");
+    journey.forge.push_as("dora", "main", &[(SHOP, None), (STORE, Some(&text("v40", "one")))], "Rename").await.expect("a push");
+    for tag in ["hotfix", "v40"] {
+        push(&journey, &[(STORE, &text(tag, "one"))]).await;
+    }
+    assert_ends(&journey, &tag, "REJECTED changed_by_others").await;
+    assert_ends(&journey, &replicas, "MERGED").await;
+    assert_eq!(file(&journey, STORE), text("v40", "two"));
 }
 
 #[tokio::test]

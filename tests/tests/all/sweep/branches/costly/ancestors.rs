@@ -62,17 +62,29 @@ async fn only_another_value_or_a_deletion_stops_a_build() {
     }
 }
 
+/// No stored move has the path in the middle.
 #[tokio::test]
-async fn a_revert_while_the_file_has_another_name_stops_a_build() {
-    let (journey, build) = waiting_build().await;
-    let first = text("v40", "one");
-    commit(&journey, &[(SHOP, None), (STORE, Some(&first))]).await;
-    commit(&journey, &[(STORE, Some(&text("hotfix", "one")))]).await;
-    commit(&journey, &[(STORE, Some(&first))]).await;
-    commit(&journey, &[(STORE, None), (SHOP, Some(&first))]).await;
-    skip_list(&journey).await;
+async fn only_a_revert_of_its_key_stops_a_build_while_the_file_has_another_name() {
+    const MIDDLE: &str = "access/apps/middle.yaml";
+    for (last_path, renames_with_edit, later_commits) in [(SHOP, false, 0), (SHOP, false, 14), (STORE, false, 14), (STORE, true, 0)] {
+        for (away, end) in [(text("hotfix", "one"), REJECTED), (text("v40", "two"), "MERGED")] {
+            println!("{last_path} {renames_with_edit} {later_commits} {end}");
+            let (journey, build) = waiting_build().await;
+            let first = text("v40", "one");
+            commit(&journey, &[(SHOP, None), (MIDDLE, Some(if renames_with_edit { &away } else { &first }))]).await;
+            if !renames_with_edit {
+                commit(&journey, &[(MIDDLE, Some(&away))]).await;
+            }
+            commit(&journey, &[(MIDDLE, Some(&first))]).await;
+            commit(&journey, &[(MIDDLE, None), (last_path, Some(&first))]).await;
+            for number in 0..later_commits {
+                push(&journey, &[("notes.txt", &number.to_string())]).await;
+            }
+            skip_list(&journey).await;
 
-    assert_ends(&journey, &build, REJECTED).await;
+            assert_ends(&journey, &build, end).await;
+        }
+    }
 }
 
 #[tokio::test]
@@ -158,6 +170,21 @@ async fn a_revert_at_the_old_path_of_a_moved_file_stops_a_build() {
         by_hand(&journey, "main", &away).await;
         by_hand(&journey, "main", &first).await;
         commit(&journey, &[(SHOP, None), (STORE, Some(&first))]).await;
+        skip_list(&journey).await;
+
+        assert_ends(&journey, &build, end).await;
+    }
+}
+
+#[tokio::test]
+async fn a_revert_between_the_copy_and_the_deletion_of_a_file_stops_a_build() {
+    for (away, end) in [(text("hotfix", "one"), REJECTED), (text("v40", "two"), "MERGED")] {
+        let (journey, build) = waiting_build().await;
+        let first = text("v40", "one");
+        commit(&journey, &[(STORE, Some(&first))]).await;
+        by_hand(&journey, "main", &away).await;
+        by_hand(&journey, "main", &first).await;
+        commit(&journey, &[(SHOP, None)]).await;
         skip_list(&journey).await;
 
         assert_ends(&journey, &build, end).await;

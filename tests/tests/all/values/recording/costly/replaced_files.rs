@@ -7,6 +7,7 @@ use shared::transactions::admit::AdmitOutcome;
 
 use super::moved_files::{STORE, commit, held, hold_in};
 use crate::places::{file, order};
+use crate::sweep::branches::{break_list, follow, skip_list};
 use crate::values::recording::*;
 
 const THIRD: &str = "access/third.yaml";
@@ -53,6 +54,53 @@ async fn each_file_of_a_chain_of_renames_keeps_its_numbers_and_its_history() {
         landed(&journey, build(101, STORE)).await;
         journey.world.assert_invariants().await;
     }
+}
+
+/// Without the range, one stored move spans the swap and the commits around it.
+#[tokio::test]
+async fn a_swap_and_its_return_stop_a_build_only_with_a_revert() {
+    let rejected = "REJECTED changed_by_others: commit";
+    for has_range in [true, false] {
+        for (reverted_in, end) in [(None, "MERGED"), (Some(SHOP), rejected), (Some(STORE), rejected)] {
+            println!("{has_range} {reverted_in:?}");
+            let (journey, fax, chat) = two_services().await;
+            let waiting = sent(&journey, build(101, SHOP)).await;
+            if !has_range {
+                break_list(&journey, &follow(&journey).await);
+            }
+            let work = async |path| {
+                push(&journey, &[("notes.txt", path)]).await;
+                if reverted_in == Some(path) {
+                    push(&journey, &[(path, &service("fax", "hotfix"))]).await;
+                    push(&journey, &[(path, &fax)]).await;
+                }
+            };
+
+            work(SHOP).await;
+            push(&journey, &[(SHOP, &chat), (STORE, &fax)]).await;
+            work(STORE).await;
+            push(&journey, &[("notes.txt", "Later.")]).await;
+            if !has_range {
+                skip_list(&journey).await;
+            }
+            follow_all(&journey.relay).await;
+            push(&journey, &[(SHOP, &fax), (STORE, &chat)]).await;
+            follow_all(&journey.relay).await;
+            assert_ends(&journey, &waiting, end).await;
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_build_that_is_sent_between_two_swaps_does_not_land_in_the_other_file() {
+    let (journey, fax, chat) = two_services().await;
+    push(&journey, &[(SHOP, &chat), (STORE, &fax)]).await;
+    follow_all(&journey.relay).await;
+    let waiting = sent(&journey, build(201, SHOP)).await;
+    push(&journey, &[(SHOP, &fax), (STORE, &chat)]).await;
+
+    assert_ends(&journey, &waiting, &format!("REJECTED changed_by_others: {SHOP} has moved to {STORE}")).await;
+    assert_eq!([file(&journey, SHOP), file(&journey, STORE)], [fax, chat]);
 }
 
 #[tokio::test]
