@@ -4504,7 +4504,7 @@
   what: "only the moves after the admission count"
   file: crates/pipeline/src/relay/old_paths/taken.rs
   text: "was_sent_before(head, mark, moved, gives_up).await?"
-  replacement: "gives_up || moved.id > 0"
+  replacement: "Some(gives_up || moved.id > 0)"
   killers: [values::recording::costly::replaced_files::a_build_that_is_sent_between_two_swaps_does_not_land_in_the_other_file]
 
 - id: R-rewritten-once

@@ -17,6 +17,10 @@ impl History<'_> {
             if !is_away && !may_leave {
                 continue;
             }
+            // A file that does not come back is deleted, also if an equal one stays.
+            if self.blob(self.head, path).await?.is_none() {
+                break;
+            }
             compared.insert(position);
             if !self.may_compare(compared.len()) {
                 break;
@@ -57,10 +61,12 @@ impl History<'_> {
             paths.extend(edited.into_iter().filter(|new| !self.contents.has(self.head, new)));
         }
 
-        // Several files can move with their folder.
-        let Some(found) = paths.into_iter().max_by_key(|new| new.rsplit('/').next() == last_path.rsplit('/').next()) else {
-            return Ok(None);
+        // Several files can move with their folder. The ends of the paths decide, and then their beginnings.
+        let same_names = |new: &String| {
+            let at_end = new.rsplit('/').zip(last_path.rsplit('/')).take_while(|(one, other)| one == other).count();
+            (at_end, new.split('/').zip(last_path.split('/')).take_while(|(one, other)| one == other).count())
         };
+        let Some(found) = paths.into_iter().max_by_key(same_names) else { return Ok(None) };
         Ok(self.has_path(commit, &found).await?.then_some(found))
     }
 

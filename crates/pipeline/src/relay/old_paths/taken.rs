@@ -31,7 +31,9 @@ pub(super) async fn refused(relay: &Relay, head: At<'_>, own: &[&Mark], gives_up
         if has_moved_back(head, mark, arrivals.get(&mark.path).map(Vec::as_slice).unwrap_or_default(), gives_up).await? {
             continue;
         }
-        if was_sent_before(head, mark, first, gives_up).await? && !branch::moves::has_returned(head, &places, first).await? {
+        // Muster has found the move after the admission. Without the commits, that order counts.
+        let is_older = was_sent_before(head, mark, first, gives_up).await?.unwrap_or(true);
+        if is_older && !branch::moves::has_returned(head, &places, first).await? {
             let moved = last.in_words(&mark.path);
             let reason = stopped_by(&moved, "another file has the old path now");
             refused.push(Expelled { operation: mark.operation_id.clone(), code: CHANGED_BY_OTHERS, reason });
@@ -46,22 +48,23 @@ async fn has_moved_back(head: At<'_>, mark: &Mark, moves: &[FileMove], gives_up:
         return Ok(false);
     }
     for moved in moves.iter().rev() {
-        if was_sent_before(head, mark, moved, gives_up).await? {
+        let Some(is_older) = was_sent_before(head, mark, moved, gives_up).await? else { break };
+        if is_older {
             return Ok(moved.from == mark.path);
         }
     }
     Ok(false)
 }
 
-async fn was_sent_before(head: At<'_>, mark: &Mark, moved: &FileMove, gives_up: bool) -> ForgeResult<bool> {
-    let Some(noted) = &mark.head_sha else { return Ok(false) };
+/// `None`: the search of the commits is given up.
+async fn was_sent_before(head: At<'_>, mark: &Mark, moved: &FileMove, gives_up: bool) -> ForgeResult<Option<bool>> {
+    let Some(noted) = &mark.head_sha else { return Ok(Some(false)) };
     if noted == head.commit || moved.found_at < mark.asked_at {
-        return Ok(false);
+        return Ok(Some(false));
     }
     if *noted == moved.before_sha {
-        return Ok(true);
+        return Ok(Some(true));
     }
 
-    // Muster has found the move after the admission. Without the commits, that order counts.
-    Ok(commits_from(head, noted, gives_up).await?.is_none_or(|commits| commits.contains(&moved.before_sha)))
+    Ok(commits_from(head, noted, gives_up).await?.map(|commits| commits.contains(&moved.before_sha)))
 }

@@ -218,6 +218,18 @@ async fn a_revert_at_another_path_counts_also_if_the_list_of_the_file_has_only_t
 }
 
 #[tokio::test]
+async fn a_file_that_is_split_into_equal_ones_is_deleted_by_that_commit() {
+    let journey = shop().await;
+    let tag = sent(&journey, job(41, &[("tag", "v41")])).await;
+    let first = text("v40", "one");
+    let files = [(SHOP, None), ("access/apps/east.yaml", Some(first.as_str())), ("access/apps/west.yaml", Some(first.as_str()))];
+    let split = journey.forge.push_as("dora", "main", &files, "Split the shop").await.expect("a push");
+    push_notes(&journey, 1).await;
+
+    assert_ends(&journey, &tag, &format!("REJECTED changed_by_others: commit {split} by dora")).await;
+}
+
+#[tokio::test]
 async fn a_revert_counts_also_behind_a_full_page_of_its_file() {
     let journey = shop().await;
     let tag = sent(&journey, job(41, &[("tag", "v41")])).await;

@@ -88,6 +88,35 @@ async fn only_a_revert_of_its_key_stops_a_build_while_the_file_has_another_name(
 }
 
 #[tokio::test]
+async fn each_file_of_a_folder_that_is_renamed_twice_keeps_its_own_values() {
+    for (reverting, end) in [("shop", REJECTED), ("zoo", "MERGED")] {
+        let journey = Journey::new().await;
+        let path = |folder: &str, name: &str| format!("access/{folder}/{name}/values.yaml");
+        let content = |name: &str, tag: &str, replicas: &str| format!("image: {name}\n{}", text(&format!("{name}-{tag}"), replicas));
+        let put = async |from: Option<&str>, to: &str, replicas: &str| {
+            let mut files = Vec::new();
+            for name in ["shop", "zoo"] {
+                files.extend(from.map(|from| (path(from, name), None)));
+                files.push((path(to, name), Some(content(name, "1", replicas))));
+            }
+            commit(&journey, &Vec::from_iter(files.iter().map(|(path, text)| (path.as_str(), text.as_deref())))).await;
+        };
+        put(None, "apps", "one").await;
+        let request = muster_tests::set("shop/values", &[("tag", "shop-2")]);
+        let build = sent(&journey, request).await;
+        break_list(&journey, &follow(&journey).await);
+
+        put(Some("apps"), "charts", "two").await;
+        for tag in ["hotfix", "1"] {
+            commit(&journey, &[(&path("charts", reverting), Some(&content(reverting, tag, "two")))]).await;
+        }
+        put(Some("charts"), "deploy", "one").await;
+        skip_list(&journey).await;
+        assert_ends(&journey, &build, end).await;
+    }
+}
+
+#[tokio::test]
 async fn a_revert_to_the_value_of_the_build_does_not_reject_it() {
     let (journey, build) = waiting_build().await;
     for tag in ["hotfix", "v41"] {
