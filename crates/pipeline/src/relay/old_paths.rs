@@ -26,6 +26,7 @@ use crate::branch;
 use crate::contents::file_ids;
 use crate::forge::{At, ForgeError, ForgeResult};
 use crate::history::{Changer, History};
+use crate::past::commits_from;
 
 const SEND_AGAIN: &str = "send the change again with the new path";
 const OVERWRITE: &str = "to replace that value, send the change again for the new path, with \"overwrite\": true";
@@ -195,6 +196,15 @@ async fn moved_away(relay: &Relay, head: At<'_>, gone: &BTreeSet<&str>) -> Resul
     let mut moved: BTreeMap<String, MovedAway> = BTreeMap::new();
     for (old, mut earlier) in chains {
         moved.extend(earlier.pop().map(|last| (old, MovedAway { earlier, last })));
+    }
+
+    // The reader can have got a later move than the head has. The new path is then empty there, or has another file.
+    let position = branch::position(&relay.store, head.project).await?.head_sha;
+    if let Some(newest) = position.filter(|newest| newest != head.commit && !moved.is_empty()) {
+        let later = commits_from(At { commit: &newest, ..head }, head.commit, false).await?.unwrap_or_default();
+        if let Some(file) = moved.values().find(|file| file.last.commit_sha != head.commit && later.contains(&file.last.commit_sha)) {
+            return Err(ForgeError::Busy { detail: format!("a new commit has moved {}", file.last.from) }.into());
+        }
     }
 
     let new_paths: BTreeSet<&str> = moved.values().map(|file| file.last.to.as_str()).collect();

@@ -27,7 +27,7 @@ use crate::places::{order, push};
 use crate::values::costly::incidents::{assert_ends, by_hand, sent, shop, text};
 use crate::values::{SHOP, job};
 
-fn main_branch() -> ProjectRef {
+pub fn main_branch() -> ProjectRef {
     ProjectRef::new("acme/access", Some(forge::PROJECT_ID), "main")
 }
 

@@ -2,12 +2,14 @@
 
 use model::request::Request;
 use pipeline::branch::follow_all;
+use pipeline::relay::DraftScope;
 use shared::read::moves as stored;
+use shared::read::settle::batch;
 use shared::transactions::admit::AdmitOutcome;
 
 use super::moved_files::{STORE, commit, held, hold_in};
 use crate::places::{file, order};
-use crate::sweep::branches::{break_list, follow, skip_list};
+use crate::sweep::branches::{break_list, follow, main_branch, skip_list};
 use crate::values::recording::*;
 
 const THIRD: &str = "access/third.yaml";
@@ -101,6 +103,42 @@ async fn a_build_that_is_sent_between_two_swaps_does_not_land_in_the_other_file(
 
     assert_ends(&journey, &waiting, &format!("REJECTED changed_by_others: {SHOP} has moved to {STORE}")).await;
     assert_eq!([file(&journey, SHOP), file(&journey, STORE)], [fax, chat]);
+}
+
+/// A round has read the head, and then a push arrives.
+#[tokio::test]
+async fn a_round_begins_again_if_a_file_moves_once_more_while_it_is_checked() {
+    let (fax, chat) = (service("fax", "v100"), service("chat", "v200"));
+    let pushes = [
+        (vec![(THIRD, None), ("access/fourth.yaml", Some(fax.as_str()))], "access/fourth.yaml"),
+        (vec![(THIRD, Some(chat.as_str())), (STORE, Some(fax.as_str()))], STORE),
+        (vec![("notes.txt", Some("Later."))], THIRD),
+    ];
+    for (files, last_path) in pushes {
+        let (journey, ..) = two_services().await;
+        let waiting = sent(&journey, build(101, SHOP)).await;
+        commit(&journey, &[(SHOP, None), (THIRD, Some(&fax))]).await;
+        let head = follow(&journey).await;
+        let id = journey.world.claimed("first").await;
+        commit(&journey, &files).await;
+
+        let batch = batch::find(&journey.relay.store, id).await.expect("an answer").expect("a batch");
+        let scope = DraftScope {
+            batch: Some(id),
+            partition: &batch.partition,
+            project: &main_branch(),
+            places: &batch.layout.places(),
+            allowed_prefixes: &batch.allowed_prefixes,
+            secrets: &batch.secrets,
+            gives_up: false,
+        };
+        let mut members = batch::contents(&journey.relay.store, id).await.expect("the members");
+        let error = journey.relay.draft(&scope, &head, &mut members).await.err().map(|error| error.to_string());
+        assert_eq!(error.is_some_and(|error| error.contains("a new commit has moved")), last_path != THIRD, "{last_path}");
+
+        assert_ends(&journey, &waiting, "MERGED").await;
+        assert_eq!(file(&journey, last_path), service("fax", "v101"));
+    }
 }
 
 #[tokio::test]
