@@ -1,5 +1,7 @@
 //! The new commits of a branch as one chain.
 
+use std::collections::BTreeSet;
+
 use model::ids::BatchId;
 
 use super::Moved;
@@ -11,6 +13,8 @@ pub(super) struct Line<'m> {
     start: &'m str,
     /// The oldest first.
     commits: Vec<&'m Commit>,
+    /// The listed commits that the head lacks. A chain that ends before a move has such commits.
+    later: BTreeSet<&'m str>,
     moved: &'m Moved<'m>,
 }
 
@@ -27,8 +31,11 @@ impl<'m> Line<'m> {
         let to_position = moved.from.and_then(|from| listed.former_heads(&moved.project.target_branch, &moved.merges(), moved.head, from));
         let mut ids = to_position.unwrap_or_else(|| listed.first_parents(moved.head));
 
+        let of_head = listed.ancestors(moved.head, &BTreeSet::new());
+        let later = moved.commits.iter().map(|commit| commit.id.as_str()).filter(|id| !of_head.contains(id)).collect();
+
         let start = ids.pop().unwrap_or(moved.head);
-        Self { start, commits: ids.into_iter().rev().filter_map(|id| listed.get(id)).collect(), moved }
+        Self { start, commits: ids.into_iter().rev().filter_map(|id| listed.get(id)).collect(), later, moved }
     }
 
     pub fn newest_first(&self) -> Vec<&'m Commit> {
@@ -68,7 +75,7 @@ impl<'m> Line<'m> {
 
     /// Whether this is the last commit of the step, or a later one.
     pub fn is_from(&self, step: &Step, id: Option<&String>) -> bool {
-        self.commits[step.after - 1..].iter().any(|commit| Some(&commit.id) == id)
+        id.is_some_and(|id| self.later.contains(id.as_str()) || self.commits[step.after - 1..].iter().any(|commit| commit.id == *id))
     }
 
     pub fn author(&self, step: &Step) -> Option<String> {

@@ -101,7 +101,7 @@ async fn after_more_commits_than_a_list_has_the_reader_says_so_and_keeps_only_th
     assert_eq!(journey.world.count("branch_commit").await, 1_000);
 }
 
-async fn pass_pipeline(journey: &Journey, batch: BatchId) {
+pub async fn pass_pipeline(journey: &Journey, batch: BatchId) {
     let pipeline = deadline::until("a pipeline", async || journey.forge.merge_requests().pop()?.pipeline).await;
     journey.forge.end_pipeline(pipeline.id, PipelineStatus::Success);
     journey.forge.set_pipeline(PipelinePlan::pass(Duration::ZERO));

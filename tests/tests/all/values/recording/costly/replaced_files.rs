@@ -1,5 +1,6 @@
 //! One commit gives a path another file. No service gets the numbers or the history of another.
 
+use local::gitlab::{PipelinePlan, RateLimits};
 use model::request::Request;
 use pipeline::branch::follow_all;
 use pipeline::relay::DraftScope;
@@ -9,7 +10,7 @@ use shared::transactions::admit::AdmitOutcome;
 
 use super::moved_files::{STORE, commit, held, hold_in};
 use crate::places::{file, order};
-use crate::sweep::branches::{break_list, follow, main_branch, skip_list};
+use crate::sweep::branches::{break_list, follow, main_branch, pass_pipeline, skip_list};
 use crate::values::recording::*;
 
 const THIRD: &str = "access/third.yaml";
@@ -139,6 +140,30 @@ async fn a_round_begins_again_if_a_file_moves_once_more_while_it_is_checked() {
         assert_ends(&journey, &waiting, "MERGED").await;
         assert_eq!(file(&journey, last_path), service("fax", "v101"));
     }
+}
+
+/// Without calls to spare, the history has the merge before the reader of the branch gets to the two moves.
+#[tokio::test]
+async fn a_move_away_and_back_before_a_merge_adds_no_change_to_the_history() {
+    let (journey, fax, _) = two_services().await;
+    sent(&journey, build(101, SHOP)).await;
+    journey.forge.set_pipeline(PipelinePlan::Hang);
+    let batch = journey.claimed().await;
+    journey.armed(batch).await;
+
+    journey.forge.set_rate_limits(Some(RateLimits { calls_a_minute: 1_000, ..RateLimits::FREE_PLAN }));
+    journey.forge.use_calls(501);
+    for (from, to) in [(SHOP, THIRD), (THIRD, SHOP)] {
+        commit(&journey, &[(from, None), (to, Some(&fax))]).await;
+        pipeline::branch::head(&journey.relay, &main_branch()).await.expect("a head");
+    }
+    pass_pipeline(&journey, batch).await;
+    assert_eq!(journey.world.count("file_move").await, 0);
+
+    journey.forge.set_rate_limits(None);
+    follow_all(&journey.runner(|_| {})).await;
+    assert_eq!(journey.world.count("file_move").await, 2);
+    assert_eq!(tags(&journey, SHOP).await, ["v100 v101", "v40 v100"]);
 }
 
 #[tokio::test]
