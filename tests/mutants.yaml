@@ -2840,6 +2840,13 @@
   replacement: "false"
   killers: [access::lockouts::costly::links::typed::a_link_and_a_request_get_the_form_that_the_list_has]
 
+- id: R-names-ended-access
+  what: "a grant does not go to a name whose access has just ended"
+  file: shared/src/transactions/admit/steps.rs
+  text: "renamed.ended_accesses(&state)"
+  replacement: "renamed.ended_accesses(&state).into_iter().take(0)"
+  killers: [places::renaming::a_grant_during_the_read_of_a_rename_adds_no_second_entry]
+
 - id: R-rehearsal
   what: "a dry run is rolled back"
   file: shared/src/tx/rehearsal.rs

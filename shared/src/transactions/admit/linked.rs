@@ -10,7 +10,7 @@ use model::decide::access::used_name::{fitting, takes_as_typed};
 use model::ids::{OperationId, SubjectId, TargetKey};
 use model::request::Request;
 use model::request::subject::without_secret_items;
-use model::state::Action;
+use model::state::{AccessStatus, Action};
 use places::{Access, Places};
 
 use super::Member;
@@ -69,10 +69,24 @@ pub(super) struct Renamed<'m> {
     pub members: Cow<'m, [Member]>,
     /// The grants for which Muster cannot choose a name, each with the reason.
     pub unclear: BTreeMap<OperationId, String>,
+    /// The folded names and targets that were chosen because they had an access.
+    with_access: BTreeSet<(String, String)>,
+}
+
+impl Renamed<'_> {
+    /// The accesses that have ended since their names were chosen. The reader of the branch may have given them to a linked name.
+    pub fn ended_accesses(&self, state: &StoredState) -> Vec<(SubjectId, TargetKey)> {
+        let ended = state.accesses.iter().filter(|(_, access)| matches!(access.status, AccessStatus::Rejected | AccessStatus::Closed));
+        ended
+            .map(|(names, _)| names)
+            .filter(|(name, target)| self.with_access.contains(&(name.folded(), target.folded())))
+            .cloned()
+            .collect()
+    }
 }
 
 pub(super) async fn with_used_names<'m>(tx: &mut Tx<'_>, members: &'m [Member], state: &StoredState) -> Result<Renamed<'m>, StoreError> {
-    let mut renamed = Renamed { members: Cow::Borrowed(members), unclear: BTreeMap::new() };
+    let mut renamed = Renamed { members: Cow::Borrowed(members), unclear: BTreeMap::new(), with_access: BTreeSet::new() };
     for (at, Member { request, caller, operation, .. }) in members.iter().enumerate() {
         if let Some(subject) = subject_without_secrets(request, state)? {
             renamed.members.to_mut()[at].request = request.spelled(subject, request.target.clone());
@@ -82,7 +96,7 @@ pub(super) async fn with_used_names<'m>(tx: &mut Tx<'_>, members: &'m [Member], 
         if caller.is_none() || request.change.is_some() || !state.persons.is_linked(subject) && meant(subject).is_empty() {
             continue;
         }
-        match &used_names(tx, request, state).await?[..] {
+        match &used_names(tx, request, state, &mut renamed.with_access).await?[..] {
             // The person could approve a grant for a login that is not linked.
             [name] if request.action == Action::Grant && is_only_in_link(name, subject, state) => {
                 let reason = format!("{subject} is not linked to the login {name} itself; an operator runs `muster link {subject} {name}`");
@@ -113,7 +127,12 @@ fn subject_without_secrets(request: &Request, state: &StoredState) -> Result<Opt
 }
 
 /// The name under which the person has the access, or else the names that fit the target's places.
-async fn used_names(tx: &mut Tx<'_>, request: &Request, state: &StoredState) -> Result<Vec<SubjectId>, StoreError> {
+async fn used_names(
+    tx: &mut Tx<'_>,
+    request: &Request,
+    state: &StoredState,
+    with_access: &mut BTreeSet<(String, String)>,
+) -> Result<Vec<SubjectId>, StoreError> {
     let target = stored_target(request, state)?;
     let Some((key, partition)) = state.route(request, &target).ok().and_then(|key| state.partitions.get_key_value(&key)) else {
         return Ok(Vec::new());
@@ -130,6 +149,7 @@ async fn used_names(tx: &mut Tx<'_>, request: &Request, state: &StoredState) -> 
     for (name, access) in names.iter().zip(accesses) {
         if answers.exists(access)? {
             if logins.len() < 2 || *name == request.subject {
+                with_access.insert((name.folded(), target.folded()));
                 return Ok(vec![name.clone()]);
             }
             break;

@@ -71,6 +71,7 @@ impl Guarded for Admit<'_> {
         if let Cow::Owned(members) = &renamed.members {
             // The links of the first read have chosen the names, so the guard must cover these.
             state = StoredState { persons: state.persons, ..read::stored_state(tx, members, self.has_seen_rules).await? };
+            state.changed_while_read.extend(renamed.ended_accesses(&state));
         }
         state.unclear_names = renamed.unclear;
         linked::read_approvers(tx, &renamed.members, &mut state).await?;

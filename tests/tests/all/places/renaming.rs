@@ -1,6 +1,10 @@
 //! A person has a new login, and a colleague renames the entries by hand.
 
+use muster_tests::probes::{At, Pause};
+use muster_tests::rules::{asking, person};
 use muster_tests::{grant, revoke};
+use pipeline::branch::follow_all;
+use shared::transactions::admit::{AdmitOutcome, Terms, admit_one};
 
 use super::costly::by_hand;
 use super::*;
@@ -126,6 +130,33 @@ async fn a_temporary_role_of_a_renamed_entry_ends_and_the_earlier_role_returns()
     expire(&journey, "kim-new").await;
     assert_eq!(file(&journey, CORE), "reader: [ann, kim-new]\nadmin: [ben]\n");
     assert_agree(&journey).await;
+}
+
+/// The admission has chosen the old name, and then the reader of the branch gives the access to the new one.
+#[tokio::test]
+async fn a_grant_during_the_read_of_a_rename_adds_no_second_entry() {
+    let journey = with_places(teams(), &[(CORE, "reader: [ann, kim-old]\nadmin: [ben]\n")]).await;
+    adopt(&journey).await;
+    link(&journey).await;
+    push(&journey, &[(CORE, "reader: [ann, kim-new]\nadmin: [ben]\n")]).await;
+
+    let raising = || asking(&person("ben"), grant_with("kim-new", "core", json!({ "attributes": { "role": "admin" } })));
+    // The first read is the short one for a new access, which lacks this statement.
+    let second_read = Pause::new("admit", At::Named("admit.read_targets"));
+    let store = journey.world.store_probed(second_read.clone());
+    let reader = async {
+        second_read.reached().await;
+        follow_all(&journey.relay).await;
+        second_read.release();
+    };
+    let (outcome, ()) = tokio::join!(admit_one(&store, raising(), Terms::default()), reader);
+    assert!(matches!(outcome, Ok(AdmitOutcome::Preempted)), "{outcome:?}");
+
+    let again = admit_one(&journey.relay.store, raising(), Terms::default()).await;
+    assert!(matches!(again, Ok(AdmitOutcome::Admitted(_))), "{again:?}");
+    finish(&journey).await;
+    assert_eq!(file(&journey, CORE), "reader: [ann]\nadmin: [ben, kim-new]\n");
+    journey.world.assert_invariants().await;
 }
 
 #[tokio::test]
