@@ -12,6 +12,7 @@ mod searching;
 pub mod costly {
     pub mod by_hand;
     mod renamed_files;
+    mod renamed_logins;
     mod swapped_files;
     mod unmerged_grants;
 }

@@ -11,6 +11,7 @@ use muster_tests::probes::{At, Pause};
 use muster_tests::{grant, revoke, with_role, withdraw};
 use pipeline::branch::follow_all;
 use pipeline::relay::Relay;
+use shared::Store;
 use shared::read::sweep::rules_files::rules_files;
 use shared::transactions::admit::proposals::DecideOutcome;
 use shared::transactions::admit::{Admissions, AdmitOutcome, Terms};
@@ -200,8 +201,8 @@ async fn after_a_rename_a_revert_raises_the_alarm_and_a_new_team_does_not() {
 }
 
 /// Its grants wait for the reader of the branch, as those of a server do.
-fn waiting_api(journey: &Journey, rounds: Rounds) -> Api {
-    let mut api = Api::of(&journey.world);
+pub(super) fn waiting_api(store: Store, rounds: Rounds) -> Api {
+    let mut api = Api::on(store);
     api.state.rounds = Some(Arc::new(rounds));
     api.state.admissions = Admissions::new(api.state.store.clone(), Terms { doubts_stored_names: true, ..Terms::default() }, None);
     api
@@ -251,7 +252,7 @@ async fn a_grant_for_the_new_name_waits_for_the_read_of_the_rename() {
     let journey = promoted().await;
     push_move(&journey, CORE, BILLING).await;
     let (runner, _asked) = tokio::sync::mpsc::channel(8);
-    let mut api = waiting_api(&journey, Rounds::within(runner));
+    let mut api = waiting_api(journey.world.store(), Rounds::within(runner));
     let longer = longer_admin("ann", "billing");
 
     see_commits(&journey).await;
@@ -275,7 +276,7 @@ async fn doctor_names_the_end_that_a_grant_during_an_outage_has_lost() {
     let journey = promoted().await;
     push_move(&journey, CORE, BILLING).await;
     let (runner, _asked) = tokio::sync::mpsc::channel(8);
-    let mut api = waiting_api(&journey, Rounds::within(runner));
+    let mut api = waiting_api(journey.world.store(), Rounds::within(runner));
     api.state.call_limit = std::time::Duration::from_secs(4);
 
     // No reader gets as far as the head, as in an outage of the forge.
@@ -301,7 +302,7 @@ async fn a_change_of_an_access_finds_the_linked_login_of_an_unread_commit() {
     order(&journey, "link", json!({ "subject_id": "ann", "other_names": ["owl42"], "is_one_person": true })).await;
     push(&journey, &[(CORE, &team("owl42: admin"))]).await;
     let (runner, _asked) = tokio::sync::mpsc::channel(8);
-    let mut api = waiting_api(&journey, Rounds::within(runner));
+    let mut api = waiting_api(journey.world.store(), Rounds::within(runner));
 
     let longer = longer_admin("ann", "core");
 
@@ -354,7 +355,7 @@ async fn a_change_of_a_linked_person_is_admitted_although_the_branch_is_not_read
     let journey = promoted().await;
     order(&journey, "link", json!({ "subject_id": "ann", "other_names": ["owl42"], "is_one_person": true })).await;
     let (runner, _asked) = tokio::sync::mpsc::channel(8);
-    let mut api = waiting_api(&journey, Rounds::within(runner));
+    let mut api = waiting_api(journey.world.store(), Rounds::within(runner));
     api.state.call_limit = std::time::Duration::from_secs(4);
     push(&journey, &[(BILLING, &team("cy: reader"))]).await;
     see_commits(&journey).await;
