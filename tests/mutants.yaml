@@ -4549,6 +4549,13 @@
   replacement: "listed_path.is_empty()"
   killers: [values::costly::reverts::a_revert_counts_also_behind_many_commits]
 
+- id: R-list-between-swaps
+  what: "a file does not count as moved back if the search is given up"
+  file: crates/pipeline/src/relay/old_paths/taken.rs
+  text: "break"
+  replacement: "return Ok(true)"
+  killers: [values::costly::long_searches::a_page_that_always_fails_lets_no_build_land_after_a_second_swap]
+
 - id: R-list-taken-path
   what: "a build whose path has another file is rejected if the search is given up"
   file: crates/pipeline/src/relay/old_paths.rs

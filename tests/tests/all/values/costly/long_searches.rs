@@ -207,6 +207,30 @@ async fn a_page_that_always_fails_lets_no_build_land_in_another_file() {
     assert_is_given_up(&journey, &build, &other, 1_000, &format!("{SHOP} has moved")).await;
 }
 
+/// Without the commits, Muster cannot tell for which of the two files the build was sent.
+#[tokio::test]
+async fn a_page_that_always_fails_lets_no_build_land_after_a_second_swap() {
+    let journey = shop().await;
+    let (fax, chat) = ("tag: v40\nimage: fax\nport: 80\n", "tag: v40\nimage: chat\nport: 81\n");
+    let swap = async |shop, store| {
+        push(&journey, &[(SHOP, shop), ("access/apps/store.yaml", store)]).await;
+        pipeline::branch::follow_all(&journey.relay).await;
+    };
+    push(&journey, &[("access/apps/cart.yaml", "tag: v1\n")]).await;
+    swap(fax, chat).await;
+    swap(chat, fax).await;
+
+    let build = sent(&journey, job(41, &[("tag", "v41")])).await;
+    let start = journey.forge.git(&["rev-parse", "main"]).expect("a head");
+    muster_tests::forge::add_empty_commits(journey.forge.repository(), "main^0", 150);
+    pipeline::branch::follow_all(&journey.relay).await;
+    swap(fax, chat).await;
+    let other = sent(&journey, set("cart", &[("tag", "v2")])).await;
+
+    journey.forge.inject(Fault::broken("GET", &format!("ref_name={start}")).times(1_000));
+    assert_is_given_up(&journey, &build, &other, 1_000, &format!("{SHOP} has moved")).await;
+}
+
 #[tokio::test]
 async fn a_comparison_that_outlasts_its_settlement_cancels_the_auto_merge() {
     let journey = shop().await;
