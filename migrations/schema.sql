@@ -518,7 +518,7 @@ CREATE TABLE proposal (
   action           TINYINT NOT NULL,                           -- 1=GRANT 3=CHANGE
   folded_requester VARCHAR(384) COLLATE utf8mb4_bin NOT NULL,  -- of requester, or else of principal
   folded_subject   VARCHAR(384) COLLATE utf8mb4_bin NOT NULL,
-  access_key       VARCHAR(64) COLLATE ascii_bin NOT NULL,     -- SHA-256 of the action and the folded subject and target
+  access_key       VARCHAR(64) COLLATE ascii_bin NOT NULL,     -- SHA-256 of the action, the subject and the target
   content          MEDIUMTEXT COLLATE utf8mb4_bin NOT NULL,    -- JSON: the completed request
   content_hash     VARCHAR(64) COLLATE ascii_bin NOT NULL,     -- SHA-256 of content
   needed           TINYINT NOT NULL,

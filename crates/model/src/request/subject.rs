@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sha2::{Digest, Sha256};
 
-use super::{FileEdit, Request, Writes};
+use super::{Change, FileEdit, Request, Writes};
 use crate::ids::{NAME_MAX, SubjectId};
 use crate::request::ChangedPlace;
 use crate::secrets::{InFile, Origin, Patterns, shown_edit};
@@ -42,6 +42,13 @@ pub fn without_secret_items(request: &Request, patterns: &Patterns) -> Option<Su
         return None;
     }
     SubjectId::parse(hidden).ok()
+}
+
+/// The subject as it was sent, if it names the files and keys of the change. Letter case counts in these, but not in a stored subject.
+pub fn naming_keys(request: &Request) -> Option<&SubjectId> {
+    let sent = request.asked.as_deref().unwrap_or(request);
+    let Some(Change::Value(change)) = &sent.change else { return None };
+    (SubjectId::parse(of_writes(&change.writes)).ok()? == sent.subject).then_some(&sent.subject)
 }
 
 fn by_patterns(edits: &[FileEdit], patterns: &Patterns) -> String {

@@ -203,7 +203,8 @@ impl Marks {
         if underway.are_all_covered() && underway.free.iter().all(|(mark, place)| landed_run(mark, *place, &self.all).is_some()) {
             return Ok(());
         }
-        self.numbers.check(&member.request, waits_in_turn, underway.without_value())
+        let met: Vec<&Mark> = self.all.iter().filter(|mark| drafts.iter().any(|draft| draft.touches(mark))).collect();
+        self.numbers.check(&member.request, waits_in_turn, underway.without_value(), &met)
     }
 
     /// Ends the proposals that the change replaces or holds, and returns one mark of each with the ruling.

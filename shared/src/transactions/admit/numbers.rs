@@ -4,8 +4,10 @@
 
 use std::collections::BTreeMap;
 
+use model::decide::values::order::Mark;
 use model::ids::{OperationId, SubjectId, TargetKey, pair_key};
 use model::request::Request;
+use model::request::subject::naming_keys;
 use model::rows::FromRow;
 use model::state::OperationStatus;
 use serde_json::json;
@@ -88,13 +90,20 @@ impl Numbers {
         });
     }
 
-    /// `without_value`: the places of the change that have no later value.
-    pub fn check(&self, request: &Request, waits_in_turn: bool, without_value: Vec<String>) -> Result<(), AdmitOutcome> {
+    /// `without_value`: the places of the change that have no later value. `met`: the marks that share a place with it.
+    pub fn check(&self, request: &Request, waits_in_turn: bool, without_value: Vec<String>, met: &[&Mark]) -> Result<(), AdmitOutcome> {
         let Some(last) = self.0.get(&pair_key(request.subject.as_str(), request.target.as_str())) else { return Ok(()) };
         let is_merged = last.status == OperationStatus::Merged;
         if request.sequence.is_none_or(|own| own >= last.sequence) || waits_in_turn && !is_merged {
             return Ok(());
         }
+
+        // The keys `http_proxy` and `HTTP_PROXY` give one stored subject, but each has its own numbers.
+        let has_other_keys = last.has_marks && met.iter().all(|mark| mark.operation_id != last.operation_id);
+        if has_other_keys && naming_keys(request).is_some() {
+            return Ok(());
+        }
+
         let sequence = last.sequence;
         let operation = last.operation_id.clone();
         Err(if last.has_marks {

@@ -10,6 +10,7 @@ use model::decide::values::order::{Mark, Ruling};
 use model::ids::{OperationId, PartitionKey, Principal, ProposalId, RequestKey};
 use model::moment::Moment;
 use model::proposal::{Content, Current, Ending};
+use model::request::subject::naming_keys;
 use model::request::{Change, Purpose, Request};
 use model::rows::FromRow;
 use model::rules::{Pattern, Persons, Rule};
@@ -60,13 +61,18 @@ pub(super) struct Proposals {
     pub of_caller: BTreeMap<Principal, u64>,
     /// By their access keys: the proposals that this transaction opens, with their rows and records.
     opened: BTreeMap<String, (Heading, Params, Vec<Statement>)>,
-    closed: BTreeMap<String, Closing>,
+    closed: BTreeMap<(String, ProposalId), Closing>,
     /// The proposals that this transaction opens, and ends for a later member.
     passed: Vec<(Params, Vec<Statement>, Closing)>,
 }
 
+/// The keys `http_proxy` and `HTTP_PROXY` give one stored subject, but each can have an open proposal.
 pub(super) fn key_of(request: &Request) -> String {
-    access_key(request.action, request.subject.as_str(), request.target.as_str())
+    let key = access_key(request.action, request.subject.as_str(), request.target.as_str());
+    match naming_keys(request) {
+        Some(subject) if subject.as_str() != subject.folded() => hex::encode(Sha256::digest(format!("{key}{subject}"))),
+        _ => key,
+    }
 }
 
 impl Proposals {
@@ -144,14 +150,16 @@ impl Proposals {
     }
 
     fn end(&mut self, closing: Closing) {
-        let Heading { action, subject_id, target_key, .. } = &closing.proposal;
-        let key = access_key(*action, subject_id.as_str(), target_key.as_str());
-        if let Some((_, row, records)) = self.opened.remove(&key) {
+        let Heading { proposal_id, action, subject_id, target_key, .. } = &closing.proposal;
+        let opened = self.opened.extract_if(.., |_, (heading, ..)| heading.proposal_id == *proposal_id).next();
+        if let Some((_, (_, row, records))) = opened {
             self.passed.push((row, records, closing));
-        } else {
-            self.open.remove(&key);
-            self.closed.insert(key, closing);
+            return;
         }
+
+        self.open.retain(|_, heading| heading.proposal_id != *proposal_id);
+        let rank = (access_key(*action, subject_id.as_str(), target_key.as_str()), proposal_id.clone());
+        self.closed.insert(rank, closing);
     }
 }
 
@@ -174,6 +182,7 @@ pub(super) fn end_met(member: &Member, marks: &[Mark], state: &mut StoredState) 
             target_key: mark.target_key,
             action: Action::Change,
             status: ProposalStatus::Open,
+            access_key: None,
             is_late: false,
             sequence: mark.sequence,
         };
@@ -240,6 +249,7 @@ pub(super) fn open(
         target_key: request.target.clone(),
         action: request.action,
         status: ProposalStatus::Open,
+        access_key: None,
         is_late: false,
         sequence: request.sequence,
     };

@@ -233,3 +233,34 @@ fn members_that_a_change_cannot_use_are_named() {
         }
     }
 }
+
+/// It has the subject that names its keys.
+pub(super) fn of_key(path: &str, key: &str, sequence: u64) -> Request {
+    let change = json!({ "edits": [{ "path": path, "at": [key], "set": format!("v{sequence}") }] });
+    request(&json!({ "action": "change", "target_key": "production", "sequence": sequence, "change": change }))
+}
+
+#[tokio::test]
+async fn keys_and_files_that_differ_only_by_letter_case_have_their_own_numbers() {
+    for (path, key) in [("access/apps/shop.yaml", "TAG"), ("access/apps/Shop.yaml", "tag")] {
+        for is_one_group in [false, true] {
+            let world = World::new().await;
+            let requests = [of_key("access/apps/shop.yaml", "tag", 7), of_key(path, key, 6)];
+            if is_one_group {
+                let _ = world.run(&admit_group(requests)).await;
+            } else {
+                for request in requests {
+                    world.admitted(request).await;
+                }
+            }
+            assert_eq!(world.count("operation WHERE status = 1").await, 2, "{path} {key} {is_one_group}");
+
+            // Each of them still has one counter and one waiting request.
+            let late = world.run(&admit_group([of_key(path, key, 5), of_key("access/apps/shop.yaml", "tag", 6)])).await;
+            assert!(matches!(late[..], [AdmitOutcome::StaleSequence { sequence: 6, .. }, AdmitOutcome::StaleSequence { sequence: 7, .. }]));
+            world.admitted(of_key(path, key, 8)).await;
+            assert_eq!(world.rows::<u64>("SELECT sequence FROM operation WHERE status = 1 ORDER BY 1", ()).await, [7, 8]);
+            world.assert_invariants().await;
+        }
+    }
+}

@@ -154,3 +154,16 @@ async fn a_job_that_runs_again_is_as_old_as_its_denied_proposal() {
     let _ = journey.world.run(&PurgeDated { dry_run: false }).await;
     assert_eq!(journey.world.count("place_mark WHERE partition_key IS NULL").await, 0);
 }
+
+#[tokio::test]
+async fn keys_that_differ_only_by_letter_case_have_their_own_proposals() {
+    let journey = with_rules().await;
+    let lower = proposed(&journey, super::admitting::of_key(SHOP, "tag", 41)).await;
+    let upper = proposed(&journey, super::admitting::of_key(SHOP, "TAG", 42)).await;
+    assert_eq!([code(&journey, &lower).await, code(&journey, &upper).await], ["OPEN", "OPEN"]);
+
+    proposed(&journey, super::admitting::of_key(SHOP, "TAG", 43)).await;
+    assert_eq!([code(&journey, &lower).await, code(&journey, &upper).await], ["OPEN", "superseded"]);
+    approved(&journey, &lower).await;
+    journey.world.assert_invariants().await;
+}

@@ -13,7 +13,7 @@ macro_rules! proposal_heading_columns {
     () => {
         concat!(
             "proposal.proposal_id, proposal.partition_key, proposal.principal, proposal.subject_id, proposal.target_key, proposal.action, \
-         proposal.status, proposal.deadline <= CURRENT_TIMESTAMP(6) AS is_late, \
+         proposal.status, proposal.access_key, proposal.deadline <= CURRENT_TIMESTAMP(6) AS is_late, \
          CAST(NULLIF(JSON_UNQUOTE(JSON_EXTRACT(proposal.content, '$.request.sequence')), 'null') AS UNSIGNED) AS sequence"
         )
     };
@@ -33,6 +33,8 @@ pub(crate) struct Heading {
     pub target_key: TargetKey,
     pub action: Action,
     pub status: ProposalStatus,
+    /// `None`: the row was not read.
+    pub access_key: Option<String>,
     pub is_late: bool,
     /// The number of a change.
     pub sequence: Option<u64>,

@@ -12,7 +12,7 @@ use super::statements::READ_RULES;
 use crate::error::StoreError;
 use crate::sql::sql;
 use crate::transactions::admit::Member;
-use crate::transactions::admit::proposals::{Heading, access_key, proposal_heading_columns};
+use crate::transactions::admit::proposals::{Heading, proposal_heading_columns};
 use crate::transactions::admit::proposing::{Keyed, key_of};
 use crate::transactions::admit::stored_state::StoredState;
 use crate::tx::{Answers, RowsOf, Trip};
@@ -74,7 +74,7 @@ impl RuleReads {
 
     pub fn add_to(self, state: &mut StoredState, answers: &mut Answers) -> Result<(), StoreError> {
         for open in answers.take(self.open_proposals)? {
-            state.proposals.open.insert(access_key(open.action, open.subject_id.as_str(), open.target_key.as_str()), open);
+            state.proposals.open.extend(open.access_key.clone().map(|key| (key, open)));
         }
         for set in answers.take(self.rule_sets)? {
             state.rules.insert(set.partition.clone(), set);
