@@ -85,12 +85,18 @@ async fn ids_for(purpose: Purpose, at: At<'_>, places: &Places, members: &Member
 }
 
 pub(crate) fn wishes_of(places: &Places, members: &Members) -> Vec<Wish> {
-    // A temporary grant must know the entries that its access has before it.
-    let present = |change: &Change| {
-        let access = change.as_grant()?.own_temporary()?.access.clone();
-        Some(Wish { access, attributes: Some(places::Attributes::new()), skips_unreadable: false })
-    };
-    members.iter().flat_map(|(_, change)| change.wishes(places).into_iter().chain(present(change))).collect()
+    let mut wishes = Vec::new();
+    for (_, change) in members {
+        wishes.extend(change.wishes(places));
+        let Some(grant) = change.as_grant() else { continue };
+
+        // A grant must know the entries of linked names. A temporary one must also know those that its access has before it.
+        let mut read = grant.linked_accesses();
+        read.retain(|access| places.allows_name(access));
+        read.extend(grant.own_temporary().map(|purpose| purpose.access.clone()));
+        wishes.extend(read.into_iter().map(|access| Wish { access, attributes: Some(places::Attributes::new()), skips_unreadable: false }));
+    }
+    wishes
 }
 
 pub(crate) async fn exist(at: At<'_>, queries: &[PathQuery]) -> ForgeResult<BaseFiles> {

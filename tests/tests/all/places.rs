@@ -11,6 +11,7 @@ mod searching;
 
 pub mod costly {
     pub mod by_hand;
+    mod linked_entries;
     mod renamed_files;
     mod renamed_logins;
     mod swapped_files;

@@ -1,9 +1,10 @@
 //! Reads the attributes of an access, such as a role, from the change of its grant.
 
 use edits::Action;
+use places::Access;
 use serde_json::{Map, Value};
 
-use crate::request::GrantChange;
+use crate::request::{FileChange, GrantChange};
 
 /// `None`: the change contains no attributes.
 pub fn attributes(change: &GrantChange, subject: &str, target: &str) -> Option<Map<String, Value>> {
@@ -14,6 +15,11 @@ pub fn attributes(change: &GrantChange, subject: &str, target: &str) -> Option<M
     }
     let of_file = change.writes.files.iter().filter_map(|file| file.content.as_deref()).find_map(|text| of_own_file(text, subject, target));
     of_file.or_else(|| change.writes.edits.iter().find_map(|file| of_entry(&file.edit.action, subject, target)))
+}
+
+/// Whether it is the file that a grant of this access writes without its own change.
+pub fn is_own_file(file: &FileChange, access: &Access) -> bool {
+    file.content.as_deref().and_then(|text| of_own_file(text, &access.subject, &access.target)).is_some()
 }
 
 /// Reads the attributes from the file that a grant without its own change writes.

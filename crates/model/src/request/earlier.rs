@@ -62,6 +62,30 @@ impl GrantChange {
         }
     }
 
+    /// Gives the person another name in this grant, and in its earlier states. `own_file`: the path of the access's own file, which stays.
+    ///
+    /// It leaves out an earlier state that would write the old name again, or any other file.
+    pub fn rename_person(&mut self, old: &str, new: &str, own_file: Option<&str>) {
+        for content in self.writes.files.iter_mut().filter_map(|file| file.content.as_mut()) {
+            if let Some(renamed) = with_subject(content, old, new) {
+                *content = renamed;
+            }
+        }
+
+        let Some(Earlier { granted, .. }) = self.earlier.as_deref_mut() else { return };
+        let can_return = match (&granted.writes.files[..], &granted.writes.edits[..]) {
+            ([FileChange { path, content: Some(content), .. }], []) => {
+                own_file == Some(path) && (has_subject(content, old) || !edits::folded(content).contains(&edits::folded(old)))
+            }
+            _ => granted.listed.is_some(),
+        };
+        if can_return {
+            granted.rename_person(old, new, own_file);
+        } else {
+            self.earlier = None;
+        }
+    }
+
     /// The files and edits that were on the branch before this temporary grant, although the person had no access.
     pub fn by_hand(&self) -> Option<&Earlier> {
         let mut states = std::iter::successors(self.earlier.as_deref(), |state| state.granted.earlier.as_deref());
@@ -78,4 +102,15 @@ impl GrantChange {
         }
         Some(earlier)
     }
+}
+
+fn has_subject(content: &str, name: &str) -> bool {
+    serde_json::from_str::<Value>(content).is_ok_and(|file| file["subject_id"] == name)
+}
+
+/// The own file of an access with another `subject_id`. All other bytes stay, also a target or an attribute with the same text.
+fn with_subject(content: &str, old: &str, new: &str) -> Option<String> {
+    let [old_text, new_text] = [old, new].map(|name| Value::from(name).to_string());
+    let replaced_at = |(start, _): (usize, &str)| [&content[..start], &new_text, &content[start + old_text.len()..]].concat();
+    content.match_indices(&old_text).map(replaced_at).find(|renamed| has_subject(renamed, new))
 }

@@ -2,11 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use places::{Attributes, Wish};
+use places::{Access, Attributes, Wish};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::change::{Change, GrantChange};
+use super::purpose::Purpose;
 use super::writes::FileEdit;
 use crate::ids::{SubjectId, TargetKey};
 
@@ -73,15 +74,27 @@ impl Change {
         Some(Wish { access: self.purpose()?.access.clone(), attributes, skips_unreadable })
     }
 
-    /// Its wish, then the same wish for each linked name that the places can have.
+    /// Its wish. A revoke has the same wish for each linked name that the places can have.
     pub fn wishes(&self, places: &places::Places) -> Vec<Wish> {
-        let Some((wish, purpose)) = self.wish().zip(self.purpose()) else { return Vec::new() };
-        let linked = purpose.linked().filter(|access| places.allows_name(access)).map(|access| Wish { access, ..wish.clone() });
+        let Some(wish) = self.wish() else { return Vec::new() };
+        let linked = self.revoked_too().filter(|access| places.allows_name(access)).map(|access| Wish { access, ..wish.clone() });
         std::iter::once(wish.clone()).chain(linked).collect()
     }
 
     /// The linked names that a revoke covers.
     pub fn other_names(&self) -> &[SubjectId] {
-        self.purpose().map_or(&[], |purpose| &purpose.other_names)
+        self.purpose_of_revoke().map_or(&[], |purpose| &purpose.other_names)
+    }
+
+    /// The access of a revoke under each of these names.
+    pub fn revoked_too(&self) -> impl Iterator<Item = Access> {
+        self.purpose_of_revoke().into_iter().flat_map(Purpose::linked)
+    }
+
+    fn purpose_of_revoke(&self) -> Option<&Purpose> {
+        match self {
+            Self::Revoke(revoke) => revoke.purpose.as_ref(),
+            Self::Value(_) | Self::Grant(_) => None,
+        }
     }
 }

@@ -4,6 +4,7 @@ use places::{Access, Attributes};
 
 use super::change::{Change, GrantChange};
 use super::writes::FileEdit;
+use crate::access_layout::attributes::is_own_file;
 use crate::ids::SubjectId;
 
 /// The access that a grant or a revoke is for.
@@ -12,7 +13,7 @@ pub struct Purpose {
     pub access: Access,
     /// The edits of an entry that something else needs: another access of the person, or the state before a temporary grant.
     pub shared: Vec<FileEdit>,
-    /// Of a revoke: the linked names of the person, whose entries go, too.
+    /// The linked names of the person. A revoke removes their entries too, and a grant adds no entry beside them.
     pub other_names: Vec<SubjectId>,
     /// Of a grant that changes an access: the attributes that its entry should have until then.
     pub replaced: Option<Attributes>,
@@ -59,5 +60,16 @@ impl GrantChange {
     /// Its purpose, if this is a caller's temporary grant that names its files and edits.
     pub fn own_temporary(&self) -> Option<&Purpose> {
         if self.is_temporary && !self.is_restore && self.listed.is_none() { self.purpose.as_ref() } else { None }
+    }
+
+    /// Its access under each linked name, if the layout adds its entry. A caller's own change has the name that the caller wants.
+    pub fn linked_accesses(&self) -> Vec<Access> {
+        let Some(purpose) = &self.purpose else { return Vec::new() };
+        if purpose.other_names.is_empty() || self.is_restore || purpose.replaced.is_some() {
+            return Vec::new();
+        }
+
+        let writes_own_file = self.writes.files.iter().any(|file| is_own_file(file, &purpose.access));
+        if self.listed.is_some() || writes_own_file { purpose.linked().collect() } else { Vec::new() }
     }
 }

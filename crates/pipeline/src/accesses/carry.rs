@@ -1,5 +1,7 @@
 //! Decides what an entry by hand keeps of an earlier access: its expiry, the role that returns then, and its approvals.
 
+use std::collections::BTreeMap;
+
 use model::access_layout::attributes::attributes;
 use model::ids::OperationId;
 use model::moment::Moment;
@@ -20,6 +22,8 @@ use crate::survey::BranchAccess;
 pub(super) struct Found<'f> {
     pub places: &'f Places,
     pub past: &'f Past,
+    /// The files of linked names that the branch still has, with their ids.
+    pub linked_files: &'f BTreeMap<String, String>,
     pub finding: &'f Finding,
     /// Describes the entry.
     pub change: &'f GrantChange,
@@ -149,14 +153,32 @@ impl<'f> Found<'f> {
         }
     }
 
-    /// A new access has the expiry of a linked name, or that of its own file.
+    /// A new access continues that of a linked name, or has the expiry of its own file.
     fn begin(&self, new: &mut Present, edit: &mut HandEdit) -> Result<(), String> {
+        let own_end = end_in_file(&new.change)?;
         if let Some(old) = self.past.under_linked_name(&self.finding.key) {
             keep_approvals(old, edit);
-            keep_end(old, &old.granted, old.row.expires_at, new);
+            continue_access(&self.under_new_name(old), new);
+
+            // A renamed file that has kept its end says nothing new. A copy is a second access, and that end is its own.
+            let is_copy = old.granted.writes.files.iter().any(|file| self.linked_files.contains_key(&file.path));
+            if !is_copy && end_in_file(&old.granted) == Ok(own_end) {
+                return Ok(());
+            }
         }
-        new.expires_at = end_in_file(&new.change)?.or(new.expires_at);
+        new.expires_at = own_end.or(new.expires_at);
         Ok(())
+    }
+
+    /// The access of a linked name, as it would be stored if the person had always had the name of this entry.
+    fn under_new_name(&self, old: &Recorded) -> Recorded {
+        let name = &self.finding.key.0;
+        let own_file = old.granted.paths().into_iter().find(|path| !self.places.needs_texts() && self.places.is_source(path, None));
+
+        let mut renamed = old.clone();
+        renamed.row.subject_id = name.clone();
+        renamed.granted.rename_person(old.row.subject_id.as_str(), name.as_str(), own_file);
+        renamed
     }
 
     fn kind_of_edit(&self, old: &Recorded) -> HandChange {
@@ -218,15 +240,21 @@ fn cut_short(old: &Recorded) -> Option<&Earlier> {
     if old.row.is_adopted { old.granted.cut_short() } else { None }
 }
 
+/// The temporary state that a person has replaced, if its time is not over.
+pub(super) fn interrupted(old: &Recorded) -> Option<&Earlier> {
+    cut_short(old).filter(|state| state.expires_at.is_some_and(|end| end > old.row.now))
+}
+
 /// Muster knows no order of roles, so no earlier role returns over one that a person has chosen. If a person brings the temporary role
 /// back, it has its end again.
 fn continue_access(old: &Recorded, new: &mut Present) {
-    let running = cut_short(old).filter(|state| state.expires_at.is_some_and(|end| end > old.row.now));
-    let (granted, end) = running.map_or((&old.granted, old.row.expires_at), |state| (&state.granted, state.expires_at));
+    let (granted, end) = interrupted(old).map_or((&old.granted, old.row.expires_at), |state| (&state.granted, state.expires_at));
     match end.and_then(|end| granted.last_after(end)) {
         Some(last) if has_other_role(old, granted, &new.change) => {
+            let mut replaced = Earlier::of(granted, end);
+            replaced.granted.move_file(&old.granted, &new.change);
             new.expires_at = last.expires_at;
-            new.change.earlier = Some(Box::new(Earlier::of(granted, end)));
+            new.change.earlier = Some(Box::new(replaced));
         }
         _ => keep_end(old, granted, end, new),
     }
@@ -235,12 +263,13 @@ fn continue_access(old: &Recorded, new: &mut Present) {
 /// The attributes that a person has changed also stay after the end.
 fn keep_end(old: &Recorded, granted: &GrantChange, end: Option<Moment>, new: &mut Present) {
     new.expires_at = end;
-    let is_same_name = old.row.subject_id == new.subject;
-    // An earlier state with its own files or edits has the old name in them, so it cannot return under another one.
-    let returning = granted.earlier.clone().filter(|earlier| granted.is_temporary && (is_same_name || earlier.granted.listed.is_some()));
-    let Some(mut earlier) = returning else { return };
+    if !granted.is_temporary {
+        return;
+    }
+
+    let Some(mut earlier) = granted.earlier.clone() else { return };
     earlier.granted.move_file(&old.granted, &new.change);
-    if is_same_name && let (Some(returns), Some(given), Some(found)) = (&mut earlier.granted.listed, &granted.listed, &new.change.listed) {
+    if let (Some(returns), Some(given), Some(found)) = (&mut earlier.granted.listed, &granted.listed, &new.change.listed) {
         let edited = found.iter().filter(|(name, now)| given.get(*name).is_none_or(|value| !is_same_attribute(value, now)));
         returns.extend(edited.map(|(name, now)| (name.clone(), now.clone())));
     }

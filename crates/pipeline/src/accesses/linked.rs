@@ -32,7 +32,10 @@ pub async fn bring_back(
     let all = recorded::of_names(store, &wanted).await?;
     let mut kept = Vec::new();
     for new in &all {
-        let Some(end) = all.iter().filter(|old| new.has_replaced(old)).filter_map(|old| old.row.expires_at).min() else { continue };
+        // A role that a person has set instead of a temporary one outlasts its end.
+        let outlasted = new.granted.cut_short().and_then(|state| state.expires_at);
+        let dropped = all.iter().filter(|old| new.has_replaced(old) && old.row.expires_at != outlasted);
+        let Some(end) = dropped.filter_map(|old| old.row.expires_at).min() else { continue };
         let new = &new.row;
         if ended.is_some_and(|old| old.row.target_key != new.target_key || new.created_at < old.row.updated_at) {
             continue;

@@ -3,12 +3,14 @@
 use std::collections::BTreeMap;
 
 use model::rules::Persons;
+use model::state::OperationStatus;
 use serde_json::Value;
 use shared::StoreError;
 use shared::read::access::recorded::{self, Key, Recorded};
 use shared::read::persons::{AskedNames, with_lockouts};
 use shared::store::Store;
 
+use super::carry::interrupted;
 use super::compare::Finding;
 
 pub(super) struct Past {
@@ -41,13 +43,25 @@ impl Past {
     }
 
     /// The access of a linked name whose expiry is still to happen. Of several, the one that expires first.
+    /// A temporary role that a person has replaced counts last: it has its end again if it comes back.
     pub fn under_linked_name(&self, key: &Key) -> Option<&Recorded> {
-        let may_continue = |old: &&Recorded| !old.row.status.is_reappliable() || old.row.removed.is_some();
-        self.of_linked_names(key)
-            .into_iter()
-            .filter(|old| old.row.expires_at.is_some())
-            .filter(may_continue)
-            .min_by_key(|old| old.row.expires_at)
+        let mut all = self.of_linked_names(key);
+        // A person can rename only an entry that the branch has had.
+        all.retain(|old| old.row.in_force || old.row.removed.is_some());
+
+        let expiring = all.iter().filter(|old| old.row.expires_at.is_some()).min_by_key(|old| old.row.expires_at);
+        expiring.or_else(|| all.iter().find(|old| interrupted(old).is_some())).copied()
+    }
+
+    /// Whether a grant with an end is in a batch for a linked name.
+    pub fn has_open_grant_with_end(&self, key: &Key) -> bool {
+        let is_open = |old: &&Recorded| old.row.last_status == OperationStatus::InBatch && old.row.requested_until.is_some();
+        self.of_linked_names(key).iter().any(is_open)
+    }
+
+    /// The files that the accesses of linked names have written.
+    pub fn linked_paths(&self) -> Vec<&str> {
+        self.linked.iter().flat_map(|old| &old.granted.writes.files).map(|file| file.path.as_str()).collect()
     }
 
     pub fn of_linked_names(&self, (subject, target): &Key) -> Vec<&Recorded> {

@@ -1,10 +1,13 @@
 //! Stores what a comparison has found: new and changed entries, absent ones, and targets with an empty list.
 
+use std::collections::BTreeSet;
+
 use model::ids::{OperationId, TargetKey};
 use model::state::HandChange;
 use places::Places;
 use shared::StoreError;
 use shared::read::access::comparisons::Comparison;
+use shared::read::access::recorded::Key;
 use shared::read::partitions::{self, Partition};
 use shared::read::persons::names_of;
 use shared::read::{spellings, targets};
@@ -20,6 +23,7 @@ use super::carry::Found;
 use super::compare::Finding;
 use super::linked;
 use super::past::Past;
+use crate::contents::file_ids;
 use crate::forge::At;
 use crate::relay::EffectError;
 use crate::survey::{BranchAccess, changes};
@@ -43,11 +47,20 @@ impl Recorder<'_> {
         let entries: Vec<&BranchAccess> = new.iter().filter_map(|one| one.entry.as_ref()).collect();
         let changes = changes(at, &entries).await?;
         let past = Past::read(self.store, new).await?;
+        let linked_files = &file_ids(at, &past.linked_paths()).await?;
         Ok(new
             .iter()
             .zip(changes)
-            .map(|(finding, change)| Found { places: self.places, past: &past, finding, change: &change? }.present())
+            .map(|(finding, change)| Found { places: self.places, past: &past, linked_files, finding, change: &change? }.present())
             .collect())
+    }
+
+    /// The new entries whose person has a grant with an end in a batch, under a linked name. If that batch is merged but not settled, the
+    /// entry may be that of the grant with a new name.
+    pub async fn beside_open_grants(&self, new: &[&Finding]) -> Result<BTreeSet<Key>, StoreError> {
+        let past = Past::read(self.store, new).await?;
+        let unknown = new.iter().filter(|finding| !finding.recorded.as_ref().is_some_and(|own| own.row.in_force));
+        Ok(unknown.map(|finding| finding.key.clone()).filter(|key| past.has_open_grant_with_end(key)).collect())
     }
 
     /// Stores all of at most [`AT_ONCE`] accesses, or none. `false`: something has changed since it was read.

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use model::codes::OFFBOARDED;
-use model::decide::claim::render::{Expelled, Members, Rendered};
+use model::decide::claim::render::{Expelled, Members, Rendered, beside_linked_entries};
 use model::decide::values::order::Mark;
 use model::files::BaseFiles;
 use model::ids::{BatchId, OperationId, PartitionKey};
@@ -11,7 +11,7 @@ use model::request::{check_forms, keep_types};
 use model::secrets::Patterns;
 use places::Places;
 use shared::read::access::leavers;
-use shared::read::claim::changes::{add_linked_names, require_files_of_later_entries};
+use shared::read::claim::changes::{add_names_to_grants, add_names_to_revokes, require_files_of_later_entries};
 
 use super::order::Ordered;
 use super::{EffectError, Relay, misspelled, old_paths, renamed, requirements};
@@ -46,7 +46,8 @@ impl Relay {
     /// If the database or the forge does not answer.
     pub async fn draft(&self, scope: &DraftScope<'_>, head: &str, members: &mut Members) -> Result<Draft, EffectError> {
         let DraftScope { batch, partition, project, places, allowed_prefixes, secrets, gives_up } = *scope;
-        add_linked_names(&self.store, members).await?;
+        add_names_to_grants(&self.store, members).await?;
+        add_names_to_revokes(&self.store, members).await?;
         require_files_of_later_entries(&self.store, members).await?;
         let at_old_paths = Box::pin(old_paths::check(self, scope, head, members)).await?;
         let Fitted { mut typed, mut mistaken } = Box::pin(fit_texts(project.at(&*self.forge, head), places, members)).await?;
@@ -76,7 +77,11 @@ impl Relay {
         }
         loop {
             let (base, mut rendered) = first_rendering(project.at(&*self.forge, head), places, &left, allowed_prefixes, secrets).await?;
-            let more = requirements::refused(&self.store, &rendered.learnt).await?;
+            let mut more = beside_linked_entries(places, &left, &base);
+            more.retain(|one| rendered.expelled.iter().all(|gone| gone.operation != one.operation));
+            if more.is_empty() {
+                more = requirements::refused(&self.store, &rendered.learnt).await?;
+            }
             if more.is_empty() {
                 Box::pin(renamed::add_new_names(&self.store, &left, &mut rendered.expelled)).await?;
                 let at = project.at(&*self.forge, head);

@@ -9,6 +9,7 @@ use model::decide::settle::settlement::Head;
 use model::paths::is_generated;
 use model::request::blob_id;
 use shared::StoreError;
+use shared::read::claim::changes::add_names_to_grants;
 use shared::read::settle::batch::{self, Batch};
 use shared::read::{marks, siblings};
 use shared::store::Store;
@@ -50,6 +51,7 @@ pub(super) async fn compare(relay: &Relay, batch: &Batch, head_sha: &str) -> Res
     let start = project.at(&*relay.forge, &start_sha);
     let places = batch.layout.places();
     let mut members = batch::contents(&relay.store, batch.id).await?;
+    add_names_to_grants(&relay.store, &mut members).await?;
     Box::pin(crate::rollback::prepare_again(relay, &batch.partition, &project, &mut members)).await?;
     let files = base(start, &places, &members).await?;
     let rendered = render_with_places(&places, &members, &files, &[String::new()], &batch.secrets);

@@ -9,6 +9,7 @@ use model::decide::settle::settlement::Start;
 use model::files::BaseFiles;
 use model::ids::BatchId;
 use places::Places;
+use shared::read::claim::changes::add_names_to_grants;
 use shared::read::settle::batch::{self, Batch};
 use shared::read::settle::corrections;
 use shared::store::Store;
@@ -127,6 +128,7 @@ async fn compare_with(relay: &Relay, batch: &Batch, head: &str) -> Result<Start,
         compared = start;
     }
     let mut members = batch::contents(&relay.store, batch.id).await?;
+    add_names_to_grants(&relay.store, &mut members).await?;
     let mut history = History::new(relay, &project, head, &members, Vec::new());
     history.gives_up = batch.state().overdue.is_some();
     let Some(commits) = history.list(compared).await? else { return Ok(Start::Outdated) };

@@ -115,9 +115,13 @@ impl Adoption {
         let scope = reader.scope;
         let recorder = scope.recorder(relay, command);
         let presents = recorder.presents(scope.project().at(&*relay.forge, &branch.commit), &certain).await?;
+        let too_early = if scope.person.is_none() { recorder.beside_open_grants(&certain).await? } else { BTreeSet::new() };
         let mut accesses = Vec::with_capacity(certain.len());
         for (finding, present) in certain.into_iter().zip(presents) {
             match present {
+                Ok(_) if too_early.contains(&finding.key) => {
+                    self.refuse(&finding.key, "a grant for a linked name is in a batch; run `muster adopt` again when it has ended");
+                }
                 // `offboard` records an entry only to revoke it.
                 Ok(present) if present.has_returned() && scope.person.is_none() && !self.takes_back(finding) => {
                     self.leave_returned(finding)

@@ -66,7 +66,7 @@ const FIND_LATER_ENTRY: &str = "/* changes.find_later_entry */ \
         AND request.operation_id = ? AND request.requested_by <> 'muster:expiry' AND target.closed_at IS NULL LIMIT 1";
 
 /// Those pairs of an expiry and a name in which the name has an access of its own to the same target that has not expired. An entry that
-/// Muster has found after the expiring grant is none: it may be the same entry with a new name.
+/// Muster has found after the settlement of the expiring grant is none: it may be the same entry with a new name.
 const LIST_LASTING_NAMES: &str = sql!(
     "/* changes.list_lasting_names */ SELECT request.operation_id, spelling.folded \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$.id', name {FOLDED_NAME} PATH '$.name')) AS asked \
@@ -75,9 +75,10 @@ const LIST_LASTING_NAMES: &str = sql!(
     STRAIGHT_JOIN spelling FORCE INDEX (PRIMARY) ON spelling.kind = {Spelling::Subject} AND spelling.folded = asked.name \
     STRAIGHT_JOIN binding other FORCE INDEX (PRIMARY) ON other.subject_id = spelling.spelled AND other.target_key = request.target_key \
     STRAIGHT_JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = other.granted_by_operation_id \
+    LEFT JOIN operation expiring FORCE INDEX (PRIMARY) ON expiring.operation_id = expired.granted_by_operation_id \
     WHERE request.requested_by = 'muster:expiry' AND other.status = {AccessStatus::Active} \
         AND (other.expires_at IS NULL OR other.expires_at > CURRENT_TIMESTAMP(6)) \
-        AND (granted.operation_id < expired.granted_by_operation_id OR NOT granted.code <=> 'adopted')"
+        AND (granted.created_at <= COALESCE(expiring.settled_at, expiring.created_at) OR NOT granted.code <=> 'adopted')"
 );
 
 const READ_ASKED_PLACES: &str = "/* changes.read_asked_places */ \
@@ -118,20 +119,39 @@ pub async fn changes(store: &Store, operations: &[&OperationId]) -> Result<Membe
     Ok(all)
 }
 
+/// Gives each grant the names that its person has now. They never change what the grant writes, so its batch may be rendered.
+pub async fn add_names_to_grants(store: &Store, members: &mut Members) -> Result<(), StoreError> {
+    let mut purposes: Vec<(&OperationId, &mut Purpose)> = Vec::new();
+    for (operation, change) in members {
+        if let Change::Grant(grant) = change {
+            purposes.extend(grant.purpose.as_mut().map(|purpose| (&*operation, purpose)));
+        }
+    }
+    add_names(store, &mut purposes).await
+}
+
+async fn add_names(store: &Store, purposes: &mut [(&OperationId, &mut Purpose)]) -> Result<(), StoreError> {
+    let names = AskedNames::of(purposes.iter().map(|(_, purpose)| purpose.access.subject.as_str()));
+    let persons = persons(store, &names).await?;
+    for (_, purpose) in purposes {
+        purpose.other_names = persons.other_names(&SubjectId::parse(purpose.access.subject.as_str())?);
+    }
+    Ok(())
+}
+
 /// Gives each revoke the names that its person has now. An expiry takes only what its grant gave, so it leaves a name with a lasting
 /// access. Only for members that are not rendered yet.
-pub async fn add_linked_names(store: &Store, members: &mut Members) -> Result<(), StoreError> {
+pub async fn add_names_to_revokes(store: &Store, members: &mut Members) -> Result<(), StoreError> {
     let mut purposes: Vec<(&OperationId, &mut Purpose)> = Vec::new();
     for (operation, change) in members {
         if let Change::Revoke(revoke) = change {
             purposes.extend(revoke.purpose.as_mut().map(|purpose| (&*operation, purpose)));
         }
     }
-    let names = AskedNames::of(purposes.iter().map(|(_, purpose)| purpose.access.subject.as_str()));
-    let persons = persons(store, &names).await?;
+    add_names(store, &mut purposes).await?;
+
     let mut linked = Vec::new();
-    for (operation, purpose) in &mut purposes {
-        purpose.other_names = persons.other_names(&SubjectId::parse(purpose.access.subject.as_str())?);
+    for (operation, purpose) in &purposes {
         for name in &purpose.other_names {
             linked.push(json!({ "id": operation, "name": name.folded() }));
         }

@@ -35,7 +35,7 @@ pub async fn follow(journey: &Journey) -> String {
     branch::follow(&journey.relay, &main_branch()).await.expect("a head")
 }
 
-fn git(journey: &Journey, args: &[&str]) -> String {
+pub fn git(journey: &Journey, args: &[&str]) -> String {
     journey.forge.git(&[&["-c", "user.name=dora", "-c", "user.email=dora@example.com"], args].concat()).expect("git answers")
 }
 

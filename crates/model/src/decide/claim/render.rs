@@ -17,7 +17,7 @@ use crate::paths;
 use crate::request::{Change, FileChange, FileEdit, GrantChange, RevokeChange, ValueChange, blob_id, tells_its_opposite};
 use crate::secrets::Patterns;
 pub use encrypted::attribute_files;
-pub use entries::{Listed, REQUIREMENT_REFUSED, explicit_part, render_with_places, texts_of};
+pub use entries::{Listed, REQUIREMENT_REFUSED, beside_linked_entries, explicit_part, render_with_places, texts_of};
 use misfit::misfit;
 pub use misfit::{OBSTRUCTED, mismatched, unexplained};
 

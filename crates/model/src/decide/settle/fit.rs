@@ -12,6 +12,7 @@ use similar::TextMerge;
 use crate::decide::claim::render::{self, Listed, Members, Rendered, RenderedFile, render_with_places, texts_of};
 use crate::decide::settle::settlement::Start;
 use crate::files::BaseFiles;
+use crate::request::GrantChange;
 use crate::secrets::Patterns;
 
 /// The batch fits if it [is untouched](is_untouched), and a merge of the lines gives what a new batch would write.
@@ -69,8 +70,13 @@ fn has_same_values(members: &Members, start: &BaseFiles, head: &BaseFiles) -> bo
 
 /// Compares the entries of the accesses that the members grant or revoke.
 fn has_same_entries(places: &Places, members: &Members, start: &BaseFiles, head: &BaseFiles) -> bool {
-    let purposes = members.iter().filter_map(|(_, change)| change.purpose());
-    let accesses: Vec<Access> = purposes.flat_map(|purpose| purpose.linked().chain([purpose.access.clone()])).collect();
+    let mut accesses: Vec<Access> = Vec::new();
+    for (_, change) in members {
+        accesses.extend(change.purpose().map(|purpose| purpose.access.clone()));
+        accesses.extend(change.revoked_too());
+        accesses.extend(change.as_grant().map(GrantChange::linked_accesses).unwrap_or_default());
+    }
+
     let entries = |files| {
         let listed = Listed::read(places, &texts_of(places, files));
         let all = accesses.iter().flat_map(|access| listed.of(access));

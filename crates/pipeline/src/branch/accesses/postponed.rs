@@ -8,6 +8,7 @@ use model::state::{Action, OperationStatus};
 use places::Places;
 use shared::StoreError;
 use shared::read::access::comparisons::Comparison;
+use shared::read::claim::changes::add_names_to_grants;
 use shared::read::partitions::Partition;
 use shared::read::settle::{batch, corrections};
 use shared::store::Store;
@@ -31,8 +32,14 @@ pub(super) async fn take_own_work(
     let mut active = BTreeMap::new();
     let mut late = BTreeMap::new();
     if findings.iter().any(|one| one.difference != Difference::Underway || has_obsolete_failure(one)) {
+        let landed = own::landed(store, moved).await?;
         active = accesses_of(&implying_members(store, partition, places).await?);
-        late = accesses_of(&members_of(store, &own::landed(store, moved).await?.failed).await?);
+        late = accesses_of(&with_linked_names(store, &landed.failed).await?);
+
+        // A commit after the merge may have renamed the entry of a grant. It then keeps the expiry that the settlement stores.
+        let mut unsettled = with_linked_names(store, &landed.unsettled).await?;
+        unsettled.retain(|(_, change)| change.purpose().is_some_and(|purpose| !purpose.other_names.is_empty()));
+        active.extend(accesses_of(&unsettled));
     }
     let mut awaiting = Vec::new();
     let mut later = BTreeSet::new();
@@ -86,6 +93,12 @@ async fn implying_members(store: &Store, partition: &Partition, places: &Places)
         Some(active) => batch::revokes(store, active.id).await,
         None => Ok(Members::new()),
     }
+}
+
+async fn with_linked_names(store: &Store, batches: &BTreeSet<BatchId>) -> Result<Members, StoreError> {
+    let mut members = members_of(store, batches).await?;
+    add_names_to_grants(store, &mut members).await?;
+    Ok(members)
 }
 
 pub(super) async fn members_of(store: &Store, batches: &BTreeSet<BatchId>) -> Result<Members, StoreError> {

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::ids::BatchId;
 use shared::StoreError;
+use shared::read::claim::changes::add_names_to_grants;
 use shared::read::settle::batch::{self, Batch};
 use shared::read::sweep::branches;
 use shared::store::Store;
@@ -82,7 +83,8 @@ async fn questions(store: &Store, project: &ProjectRef, head: &str, batches: &[&
         let Some(mut commits) = commits_to_compare(&stored, compared, head, &batch_heads) else { continue };
 
         // A batch that has ended meanwhile may have lost its contents. It cannot be noted as fitting.
-        let members = batch::kept_contents(store, batch.id).await?;
+        let mut members = batch::kept_contents(store, batch.id).await?;
+        add_names_to_grants(store, &mut members).await?;
         let Some(paths) = BasePaths::of(&batch.layout.places(), &members) else { continue };
         // Only for a value it matters that it has gone away and come back.
         if !members.iter().any(|(_, change)| change.sets_values()) {

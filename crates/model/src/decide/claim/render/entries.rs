@@ -14,7 +14,7 @@ use super::{BaseFiles, Expelled, Idle, Kind, Members, Rendered, RenderedFile, at
 use crate::ids::OperationId;
 use crate::request::{Base, Change, FileEdit, GrantChange, RevokeChange};
 use crate::secrets::Patterns;
-pub use checks::REQUIREMENT_REFUSED;
+pub use checks::{REQUIREMENT_REFUSED, beside_linked_entries};
 pub use listed::{Listed, texts_of};
 
 /// The members that want entries, each with its wish and what the places did for it.

@@ -200,7 +200,7 @@ fn files_of(change: &Change, start: &Listed, end: &Listed) -> Vec<ExpectedFile> 
     }
     let mut paths: BTreeSet<&str> = change.all_files().map(|file| file.path.as_str()).collect();
     paths.extend(change.all_edits().map(|file| file.path.as_str()));
-    for own in change.purpose().into_iter().flat_map(|purpose| purpose.under_all_names()) {
+    for own in change.purpose().map(|purpose| purpose.access.clone()).into_iter().chain(change.revoked_too()) {
         let implied = change.implied().iter().map(|one| Access { subject: own.subject.clone(), target: one.target.to_string() });
         for access in implied.chain([own.clone()]) {
             paths.extend(start.of(&access).into_iter().chain(end.of(&access)).map(|entry| entry.path.as_str()));

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use edits::Action;
-use places::{Files, Outcome, Places, Wish};
+use places::{Access, Files, Outcome, Places, Wish};
 
-use super::{Listed, Outcomes, overlay};
+use super::{Listed, Outcomes, overlay, texts_of};
 use crate::decide::access::typed_name::meant;
 use crate::decide::claim::render::encrypted::encrypted;
 use crate::decide::claim::render::rollback::restored;
@@ -31,7 +31,7 @@ fn expel(operation: &OperationId, (code, reason): Misfit) -> Expelled {
 
 /// Checks that need only the start commit.
 pub(super) fn before(places: &Places, members: &Members, start: &Listed, base: &BaseFiles) -> Vec<Expelled> {
-    let linked = members.iter().filter_map(|(_, change)| change.purpose()).flat_map(Purpose::linked);
+    let linked = members.iter().flat_map(|(_, change)| change.revoked_too());
     let revoked: BTreeSet<_> = linked.map(|access| crate::access_layout::folded(&access)).collect();
     let is_revoked = |purpose: &Purpose| revoked.contains(&crate::access_layout::folded(&purpose.access));
     let misfit = |member @ (_, change): &(OperationId, Change)| match change {
@@ -50,13 +50,43 @@ pub(super) fn before(places: &Places, members: &Members, start: &Listed, base: &
 
 /// Admission takes `@fox9` for `fox9` only if Muster has recorded the entries of the target.
 fn repeats_login(grant: &GrantChange, start: &Listed) -> Option<Misfit> {
-    let access = &grant.purpose.as_ref()?.access;
-    if grant.listed.is_none() || !start.of(access).is_empty() {
+    let (Some(Purpose { access, .. }), Some(_)) = (&grant.purpose, &grant.listed) else { return None };
+    let logins = meant(&access.subject);
+    second_entry(access, logins.iter().map(|login| Access { subject: login.to_string(), target: access.target.clone() }), start)
+}
+
+/// The grants whose person has an entry under a linked name. Admission has chosen their names by the entries that Muster knew then.
+/// Links can change, so this is no part of the rendering, which must give the same files each time.
+pub fn beside_linked_entries(places: &Places, members: &Members, base: &BaseFiles) -> Vec<Expelled> {
+    let mut linked = Vec::new();
+    for (operation, change) in members {
+        let others = change.as_grant().map(GrantChange::linked_accesses).unwrap_or_default();
+        if let Some(purpose) = change.purpose()
+            && !others.is_empty()
+        {
+            linked.push((operation, &purpose.access, others));
+        }
+    }
+    if linked.is_empty() {
+        return Vec::new();
+    }
+
+    let start = Listed::read(places, &texts_of(places, base));
+    let mut refused = Vec::new();
+    for (operation, access, others) in linked {
+        let Some((code, reason)) = second_entry(access, others.into_iter(), &start) else { continue };
+        refused.push(expel(operation, (code, format!("{reason}; if that fails too, an operator must run `muster adopt`"))));
+    }
+    refused
+}
+
+/// `others`: the same access under other names.
+fn second_entry(access: &Access, mut others: impl Iterator<Item = Access>, start: &Listed) -> Option<Misfit> {
+    if !start.of(access).is_empty() {
         return None;
     }
-    let is_listed = |login: &String| !start.of(&places::Access { subject: login.clone(), target: access.target.clone() }).is_empty();
-    let login = meant(&access.subject).iter().map(ToString::to_string).find(is_listed)?;
-    Some(("edit_refused", format!("{} already has {login}, so {} would be a second entry; ask for {login}", access.target, access.subject)))
+    let name = others.find(|other| !start.of(other).is_empty())?.subject;
+    Some(("edit_refused", format!("{} already has {name}, so {} would be a second entry; ask for {name}", access.target, access.subject)))
 }
 
 /// An access that a person has removed from the branch gets no earlier state back.
