@@ -380,7 +380,7 @@
       how: "a change of a link takes an exclusive lock on the lock-out gate; admissions and decisions check their links under that gate"
       by: [link, unlink, decide, admit]
       tests: ["access::lockouts::costly::links::races::a_decision_sees_a_link_that_changes_after_its_read", "access::lockouts::costly::links::two_earlier_approvals_of_one_person_count_once"]
-      mutants: [S-names-gate, S-names-as-read, S-names-count-once, S-names-unlink-approvals, R-names-admission, R-names-ended-access]
+      mutants: [S-names-gate, S-names-as-read, S-names-count-once, S-names-unlink-approvals, R-names-admission, R-names-ended-access, R-names-second-entry, R-names-own-entry, R-names-unmerged-end, R-names-unsettled-end, R-names-carried-end, S-expiry-entry-before-merge]
     - says: "A name belongs to one person. `offboard` and `forget` cover all names of the person."
       how: "the name is the primary key; a link is refused for the operator's own names, and during `forget`; a lock-out covers a new name"
       by: [link, unlink, set_lockout]
@@ -441,7 +441,7 @@
       how: "each change takes the next position of its files in `place_mark`; a round judges it again, and compares the branch with the head of its first run"
       by: [admit, note_head]
       tests: ["values::costly::incidents::quick::a_job_that_runs_again_does_not_replace_a_fix_by_a_person", "values::proposing::an_approved_change_is_as_old_as_its_proposal", "values::holding::a_number_or_a_hold_that_arrives_after_the_read_refuses_the_job"]
-      mutants: [S-order-last-mark, R-order-rollback-stays, R-order-proposal-age, R-order-hotfix, R-order-late-in-round, R-since-each-commit, R-since-of-file, R-since-disarm, R-since-full-page, R-since-fork, R-since-goes-on, R-since-halved, R-since-gives-up, R-since-time-to-disarm, R-since-pull, R-since-second-parent, R-since-dates, R-since-merges, R-list-cut, R-list-failed, R-list-gives-up, R-rewritten-search, R-rewritten-start, R-rewritten-copy, R-since-plain-merge, R-list-root, R-list-failing-page, R-rewritten-step, R-rewritten-below, R-move-old-path, R-move-new-path, R-move-other-file, R-since-empty-list, R-list-taken-path, R-list-between-swaps, R-away-followed, R-away-compared, R-away-edited, R-away-swapped-back, R-away-between-swaps, R-rewritten-once]
+      mutants: [S-order-last-mark, R-order-rollback-stays, R-order-proposal-age, R-order-case-number, R-order-case-proposal, R-order-hotfix, R-order-late-in-round, R-since-each-commit, R-since-of-file, R-since-disarm, R-since-full-page, R-since-fork, R-since-goes-on, R-since-halved, R-since-gives-up, R-since-time-to-disarm, R-since-pull, R-since-second-parent, R-since-dates, R-since-merges, R-list-cut, R-list-failed, R-list-gives-up, R-rewritten-search, R-rewritten-start, R-rewritten-copy, R-since-plain-merge, R-list-root, R-list-failing-page, R-rewritten-step, R-rewritten-below, R-move-old-path, R-move-new-path, R-move-other-file, R-since-empty-list, R-list-taken-path, R-list-between-swaps, R-away-followed, R-away-compared, R-away-edited, R-away-swapped-back, R-away-between-swaps, R-rewritten-once]
     - says: "An open batch is made again if a commit touches the place of a member, or a revoke overtakes its grant."
       how: "Muster compares the batch with each new head of the target branch, and directly before its own merge"
       by: [note_look, begin_fail]

@@ -927,7 +927,7 @@
 - id: S-expiry-lasting-name
   what: "an expiry leaves the own access of a linked name"
   statement: changes.list_lasting_names
-  text: "granted.operation_id < expired.granted_by_operation_id"
+  text: "granted.created_at <= COALESCE(expiring.settled_at, expiring.created_at)"
   replacement: "FALSE"
   killers: [places::expiring::an_expiry_leaves_the_permanent_entry_of_a_login_that_was_linked_meanwhile]
 
@@ -2844,8 +2844,65 @@
   what: "a grant does not go to a name whose access has just ended"
   file: shared/src/transactions/admit/steps.rs
   text: "renamed.ended_accesses(&state)"
-  replacement: "renamed.ended_accesses(&state).into_iter().take(0)"
+  replacement: "Vec::new()"
   killers: [places::renaming::a_grant_during_the_read_of_a_rename_adds_no_second_entry]
+
+- id: R-names-second-entry
+  what: "a round adds no entry beside that of a linked name"
+  file: crates/model/src/decide/claim/render/entries/checks.rs
+  text: "!others.is_empty()"
+  replacement: "false"
+  killers: [places::costly::linked_entries::a_grant_adds_no_entry_beside_one_that_a_colleague_has_added_meanwhile]
+
+- id: R-names-own-entry
+  what: "a grant may change its own entry beside that of a linked name"
+  file: crates/model/src/decide/claim/render/entries/checks.rs
+  within: "if !start.of(access).is_empty() {"
+  text: "!start.of(access).is_empty()"
+  replacement: "false"
+  killers: [places::costly::linked_entries::a_grant_changes_its_own_entry_although_a_linked_name_has_one_too]
+
+- id: R-names-unmerged-end
+  what: "an entry does not get the end of a grant that has not merged"
+  file: crates/pipeline/src/accesses/past.rs
+  text: "old.row.in_force || old.row.removed.is_some()"
+  replacement: "true"
+  killers: [places::costly::linked_entries::a_grant_that_does_not_merge_gives_its_end_to_no_entry]
+
+- id: R-names-unsettled-end
+  what: "a renamed entry waits for the settlement of its grant"
+  file: crates/pipeline/src/branch/accesses/postponed.rs
+  text: "!purpose.other_names.is_empty()"
+  replacement: "false"
+  killers: [places::costly::linked_entries::a_rename_between_a_merge_and_its_settlement_keeps_the_end]
+
+- id: R-names-carried-end
+  what: "a renamed entry with a role by hand does not get the end of the temporary role"
+  file: crates/pipeline/src/accesses/linked.rs
+  text: "old.row.expires_at != outlasted"
+  replacement: "true"
+  killers: [places::costly::linked_entries::an_edit_during_a_temporary_role_ends_the_same_with_a_rename]
+
+- id: S-expiry-entry-before-merge
+  what: "an expiry leaves the entry of a linked name that came before the merge of its grant"
+  statement: changes.list_lasting_names
+  text: "COALESCE(expiring.settled_at, expiring.created_at)"
+  replacement: "expiring.created_at"
+  killers: [places::costly::linked_entries::the_expiry_of_an_own_change_leaves_an_entry_that_came_before_its_merge]
+
+- id: R-order-case-number
+  what: "keys that differ by letter case have their own numbers"
+  file: shared/src/transactions/admit/numbers.rs
+  text: "has_other_keys && naming_keys(request).is_some()"
+  replacement: "false"
+  killers: [values::admitting::keys_and_files_that_differ_only_by_letter_case_have_their_own_numbers]
+
+- id: R-order-case-proposal
+  what: "keys that differ by letter case have their own proposals"
+  file: shared/src/transactions/admit/proposing.rs
+  text: "subject.as_str() != subject.folded()"
+  replacement: "false"
+  killers: [values::proposing::keys_that_differ_only_by_letter_case_have_their_own_proposals]
 
 - id: R-rehearsal
   what: "a dry run is rolled back"
@@ -4363,8 +4420,9 @@
 - id: R-since-of-file
   what: "of many commits, those of the file are compared"
   file: crates/pipeline/src/history/line.rs
-  text: "page.into_iter().map"
-  replacement: "page.into_iter().take(0).map"
+  within: "of_file.extend(page.into_iter().map"
+  text: "page.into_iter()"
+  replacement: "Vec::new().into_iter()"
   killers: [values::costly::reverts::a_revert_counts_also_behind_many_commits]
 
 - id: R-since-full-page
@@ -4384,15 +4442,16 @@
 - id: R-since-goes-on
   what: "a search goes on after the end of an invocation"
   file: crates/pipeline/src/forge/timely.rs
-  text: "self.forge.note_interruption();"
-  replacement: ""
+  text: "self.forge.note_interruption()"
+  replacement: "()"
   killers: [values::costly::long_searches::a_search_of_many_commits_goes_on_in_the_next_invocation]
 
 - id: R-since-halved
   what: "a batch that cannot be checked in time is halved"
   file: crates/pipeline/src/relay/open.rs
-  text: "attempts > 2 &&"
-  replacement: "attempts > 1_000 &&"
+  within: "attempts > 2 && members"
+  text: "attempts > 2"
+  replacement: "false"
   killers: [values::costly::long_searches::a_batch_with_too_many_files_for_one_invocation_is_halved_and_blames_nobody]
 
 - id: R-since-gives-up
@@ -4518,7 +4577,7 @@
   what: "a removed commit has only one copy"
   file: crates/pipeline/src/history/rewritten.rs
   text: "removed.swap_remove(original)"
-  replacement: "removed.rotate_left(original)"
+  replacement: "removed[original].clone()"
   killers: [values::costly::reverts::a_revert_counts_also_below_the_copies_of_a_rebase]
 
 - id: R-move-old-path
@@ -4559,15 +4618,17 @@
 - id: R-list-taken-path
   what: "a build whose path has another file is rejected if the search is given up"
   file: crates/pipeline/src/relay/old_paths.rs
-  text: "at, &at_taken, scope.gives_up"
-  replacement: "at, &at_taken, false"
+  within: "&at_taken, scope.gives_up"
+  text: "scope.gives_up"
+  replacement: "false"
   killers: [values::costly::long_searches::a_page_that_always_fails_lets_no_build_land_in_another_file]
 
 - id: R-since-time-to-disarm
   what: "a comparison leaves time to cancel the auto-merge"
   file: crates/pipeline/src/settlement/deciding.rs
-  text: "&relay.with_calls_until(deadline)"
-  replacement: "&relay.until(deadline)"
+  within: "&relay.with_calls_until(deadline), batch"
+  text: "relay.with_calls_until(deadline)"
+  replacement: "relay.until(deadline)"
   killers: [values::costly::long_searches::a_comparison_that_outlasts_its_settlement_cancels_the_auto_merge]
 
 - id: R-since-pull
@@ -4601,15 +4662,17 @@
 - id: R-since-dates
   what: "a list of the file that is out of order does not count"
   file: crates/pipeline/src/history/line.rs
-  text: "is_out_of_order ||"
-  replacement: "is_out_of_order && page.is_empty() ||"
+  within: "if is_out_of_order ||"
+  text: "is_out_of_order"
+  replacement: "false"
   killers: [values::costly::reverts::a_revert_in_a_copied_file_counts_also_behind_a_commit_with_an_old_date]
 
 - id: R-since-disarm
   what: "a batch that may not fit loses its auto-merge"
   file: crates/pipeline/src/settlement/waiting.rs
-  text: "(must_not_merge ||"
-  replacement: "(must_not_merge && facts.iid == 0 ||"
+  within: "(must_not_merge ||"
+  text: "must_not_merge"
+  replacement: "false"
   killers: [scenarios::costly::open_batches::a_push_cancels_the_auto_merge_while_the_forge_lists_no_commits]
 
 - id: R-since-outdated
