@@ -206,11 +206,16 @@ async fn a_grant_that_does_not_merge_gives_its_end_to_no_entry() {
 
 #[tokio::test]
 async fn a_grant_changes_its_own_entry_although_a_linked_name_has_one_too() {
-    let journey = adopted("ben: reader, kim: writer, kim-gh: reader").await;
-    order(&journey, "link", json!({ "subject_id": "kim", "other_names": ["kim-gh"], "is_one_person": true })).await;
+    let list = adopted("ben: reader, kim: writer, kim-gh: reader").await;
+    let own_files = Journey::new().await;
+    make_writer(&own_files).await;
+    assert_eq!(ended(&own_files, grant_with("kim-gh", "core", json!({ "attributes": { "role": "reader" } }))).await, "MERGED");
 
-    assert_eq!(ended(&journey, admin_for_a_time("kim")).await, "MERGED");
-    Layout::List.assert_stays(&journey, &["kim: writer", "kim-gh: reader"].map(str::to_owned)).await;
+    for (layout, journey) in [(Layout::List, list), (Layout::OwnFiles, own_files)] {
+        order(&journey, "link", json!({ "subject_id": "kim", "other_names": ["kim-gh"], "is_one_person": true })).await;
+        assert_eq!(ended(&journey, admin_for_a_time("kim")).await, "MERGED");
+        layout.assert_stays(&journey, &["kim: writer", "kim-gh: reader"].map(str::to_owned)).await;
+    }
 }
 
 #[tokio::test]
