@@ -41,6 +41,23 @@ async fn a_change_from_a_file_is_requested() {
 }
 
 #[tokio::test]
+async fn a_repeated_grant_does_not_call_its_target_new() {
+    let journey = Journey::new().await;
+    let server = Server::start(&journey, &[]).await;
+    assert_eq!(server.run(&["grant", "ann@example.com", "billing-db"]).await.code, Some(0));
+
+    let similar = ["grant", "ann@example.com", "billing-dw", "--key", "k-1"];
+    let first = server.run(&similar).await;
+    assert!(first.out.contains("billing-dw is a new target, which no earlier request names. If you meant billing-db, "), "{first:?}");
+    let again = server.run(&similar).await;
+    assert!(again.out.contains("billing-dw resembles the target of another request. If you meant billing-db, "), "{again:?}");
+
+    let other_person = server.run(&["grant", "ben@example.com", "billing-dw"]).await;
+    assert!(other_person.code == Some(0) && !other_person.out.contains("If you meant"), "{other_person:?}");
+    server.end().await;
+}
+
+#[tokio::test]
 async fn an_operator_must_confirm_an_abort() {
     let journey = Journey::new().await;
     let server = Server::start(&journey, &[]).await;

@@ -20,10 +20,12 @@ pub async fn doubt(client: &Client, typed: &str, admitted: &Admitted, screen: &S
     let is_new = matches!(admitted, Admitted::Request(request) if request.target_is_new);
     let withdraw = format!("withdraw the request: muster withdraw {}", screen.id(admitted.id()));
     let earlier = requested_targets(client, Some(admitted.id())).await;
-    let new = if is_new { "a new target, which no earlier request names" } else { "a target that you have not requested before" };
+    let new = format!("{typed} is a new target, which no earlier request names");
     match meant(typed, &earlier) {
-        Some(meant) => Some(format!("{typed} is {new}. If you meant {meant}, {withdraw}")),
-        None if is_new => Some(format!("{typed} is {new}. If it is a typing error, {withdraw}")),
+        Some(meant) if is_new => Some(format!("{new}. If you meant {meant}, {withdraw}")),
+        // The caller can have asked for this target before: in a proposal, with the same key, or in a request on a later page.
+        Some(meant) => Some(format!("{typed} resembles the target of another request. If you meant {meant}, {withdraw}")),
+        None if is_new => Some(format!("{new}. If it is a typing error, {withdraw}")),
         None => None,
     }
 }
