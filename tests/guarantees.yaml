@@ -380,7 +380,7 @@
       how: "a change of a link takes an exclusive lock on the lock-out gate; admissions and decisions check their links under that gate"
       by: [link, unlink, decide, admit]
       tests: ["access::lockouts::costly::links::races::a_decision_sees_a_link_that_changes_after_its_read", "access::lockouts::costly::links::two_earlier_approvals_of_one_person_count_once"]
-      mutants: [S-names-gate, S-names-as-read, S-names-count-once, S-names-unlink-approvals, R-names-admission, R-names-ended-access, R-names-second-entry, R-names-own-entry, R-names-unmerged-end, R-names-unsettled-end, R-names-carried-end, S-expiry-entry-before-merge]
+      mutants: [S-names-gate, S-names-as-read, S-names-count-once, S-names-unlink-approvals, R-names-admission, R-names-ended-access, R-names-second-entry, R-names-own-entry, R-names-unmerged-end, R-names-unsettled-end, R-names-carried-end, R-names-rebased-entry, R-names-adopted-early, R-names-copied-end, S-expiry-entry-before-merge]
     - says: "A name belongs to one person. `offboard` and `forget` cover all names of the person."
       how: "the name is the primary key; a link is refused for the operator's own names, and during `forget`; a lock-out covers a new name"
       by: [link, unlink, set_lockout]

@@ -2883,6 +2883,27 @@
   replacement: "true"
   killers: [places::costly::linked_entries::an_edit_during_a_temporary_role_ends_the_same_with_a_rename]
 
+- id: R-names-rebased-entry
+  what: "a rebased batch adds no entry beside that of a linked name"
+  file: crates/pipeline/src/settlement/head.rs
+  text: "add_names_to_grants(&relay.store, &mut members).await?"
+  replacement: "()"
+  killers: [places::costly::linked_entries::a_rebase_brings_no_second_entry_into_the_branch]
+
+- id: R-names-adopted-early
+  what: "`adopt` takes no renamed entry before the settlement of its grant"
+  file: functions/ops/src/access/adoption.rs
+  text: "too_early.contains(&finding.key)"
+  replacement: "false"
+  killers: [places::costly::linked_entries::a_rename_between_a_merge_and_its_settlement_keeps_the_end]
+
+- id: R-names-copied-end
+  what: "a copy of an own file has the end that it names"
+  file: crates/pipeline/src/accesses/carry.rs
+  text: "!is_copy"
+  replacement: "true"
+  killers: [places::costly::linked_entries::a_copy_of_an_own_file_has_the_end_that_it_names]
+
 - id: S-expiry-entry-before-merge
   what: "an expiry leaves the entry of a linked name that came before the merge of its grant"
   statement: changes.list_lasting_names

@@ -180,6 +180,28 @@ async fn a_copy_of_an_own_file_has_the_end_that_it_names() {
 }
 
 #[tokio::test]
+async fn a_second_entry_in_a_list_ends_like_a_renamed_one() {
+    // Whether the person was a writer before, the role of the second entry, and what stays after the end.
+    let stories: [(bool, &str, &[&str]); 4] = [
+        (true, "reader", &["kim: writer", "kim-gh: reader"]),
+        (true, "admin", &["kim: writer", "kim-gh: writer"]),
+        (false, "reader", &[]),
+        (false, "admin", &[]),
+    ];
+    for (was_writer, role, stays) in stories {
+        println!("{was_writer} {role}");
+        let journey = Layout::List.journey().await;
+        if was_writer {
+            make_writer(&journey).await;
+        }
+        assert_eq!(ended(&journey, admin_for_a_time("kim")).await, "MERGED");
+
+        commit(&journey, &[(CORE, Some(&team(&format!("ben: reader, kim: admin, kim-gh: {role}"))))]).await;
+        Layout::List.assert_stays(&journey, &Vec::from_iter(stays.iter().map(ToString::to_string))).await;
+    }
+}
+
+#[tokio::test]
 async fn a_renamed_own_file_returns_with_its_other_texts() {
     let journey = Layout::OwnFiles.journey().await;
     let attributes = json!({ "role": "skimmer", "sponsor": "kim" });
