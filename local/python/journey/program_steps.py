@@ -78,7 +78,8 @@ def the_portal_gets_a_generated_client_and_listens(site: Deployment) -> None:
 
     listen = guide.command("portal.py listen").replace("9000", str(site.portal_port))
     start(site, portal.given(EVENTS_SIGNING_KEY=site.signing_key()), listen, "events")
-    same(printed(site, "events"), [f"Listening on port {site.portal_port}"])
+    # Events of earlier steps can follow at once.
+    same(printed(site, "events")[0], f"Listening on port {site.portal_port}")
 
 
 @step
