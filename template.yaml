@@ -196,7 +196,7 @@ Parameters:
     ConstraintDescription: must be NAME=VALUE, or several of them with commas
     Description: >-
       Claims that a token from JwtIssuer must have, such as hd=example.com. Separate several with commas. Empty lets each account of
-      the issuer sign in, so set it for a public issuer.
+      the issuer sign in. With a public issuer, the API does not start without it.
   PersonClaim:
     Type: String
     Default: ""
@@ -563,6 +563,16 @@ Rules:
     Assertions:
       - Assert: !Not [!Equals [!Ref JwtIssuer, ""]]
         AssertDescription: "CallersSignInWith=jwt needs JwtIssuer"
+  APublicIssuerNeedsMembers:
+    # The functions know more such issuers. For the usual ones, the deployment fails before the API stops.
+    RuleCondition: !Equals [!Ref MemberClaims, ""]
+    Assertions:
+      - Assert: !Not
+          - Fn::Contains:
+              - ["https://accounts.google.com", "https://gitlab.com", "https://gitea.com", "https://gitea.com/", "https://codeberg.org",
+                 "https://codeberg.org/", "https://token.actions.githubusercontent.com"]
+              - !Ref JwtIssuer
+        AssertDescription: "Anyone can get an account at this JwtIssuer; set MemberClaims, such as hd=example.com"
   FunctionsCheckEveryToken:
     RuleCondition: !Equals [!Ref CallersSignInWith, tokens]
     Assertions:

@@ -11,8 +11,8 @@ info:
     person (the subject) access to a target, and a **revoke** takes it away. The request waits until a round
     claims it into a batch. The batch ends with its merge request. The request is MERGED when its change is on the target branch.
 
-    In a partition without **rules**, Muster treats each request as approved. In a partition with rules, a rule must allow the
-    request. If the rule needs approval, the request is a **proposal** until its last approval.
+    In a partition without **rules**, each caller may change values, and only operators grant and revoke. In a partition with rules,
+    a rule must allow the request. If the rule needs approval, the request is a **proposal** until its last approval.
 
     The **caller** is the name of an API token, `sub` of a JWT, or the ARN of an IAM signature. A caller is an operator if its API
     token has `operator = true`, or if the configured claim holds the configured value.
@@ -521,7 +521,7 @@ paths:
     delete:
       operationId: deleteHold
       summary: Release the places that a request holds
-      description: Operators can release a hold, and so can each caller who could set it without an approval, or approve it alone.
+      description: Operators can release a hold. With rules, so can each caller who could set it without an approval, or approve it alone. Without rules, so can its sender.
       parameters:
         - name: operation_id
           in: path
@@ -1078,7 +1078,7 @@ paths:
                   type: integer
                   minimum: 0
                 require_rules:
-                  description: "For `set_partition`: the first partition of a branch accepts no request until that branch has a valid rules file."
+                  description: "For `set_partition`: the first partition of a branch accepts no request until that branch has a valid rules file. That always holds if another partition has rules."
                   type: [boolean, "null"]
                 generated_paths:
                   description: >-
@@ -2249,7 +2249,7 @@ components:
       properties:
         target_key: { $ref: "#/components/schemas/RelationshipId" }
         partition: { $ref: "#/components/schemas/PartitionKey" }
-        has_rules: { type: boolean, description: "If false, `rules` is empty, and the caller may ask for anything." }
+        has_rules: { type: boolean, description: "If false, `rules` is empty, and the caller is an operator, who may ask for anything." }
         is_closed: { type: boolean, description: The target accepts no new grants. }
         is_owner: { type: boolean }
         may_revoke: { type: boolean, description: The caller may revoke an access of `subject`. It does not say whether there is one. }

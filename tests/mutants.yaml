@@ -1270,16 +1270,23 @@
 - id: R-join-awaits-rules
   what: "a partition that requires rules is never without them"
   file: shared/src/transactions/operate/set_partition.rs
-  text: "self.awaits_rules(current.as_ref(), &siblings)"
-  replacement: "false"
+  text: "if awaits_rules &&"
+  replacement: "if false &&"
   killers: [operate::ops::rules::a_partition_that_requires_rules_has_empty_ones_until_its_file_comes]
 
 - id: R-join-open-branch
-  what: "require_rules is refused on a branch that works without rules"
+  what: "a partition that needs rules is refused on a branch that works without them"
   file: shared/src/transactions/operate/set_partition.rs
-  text: "self.wish.require_rules && !has_rules"
+  text: "&& !awaits_rules"
+  replacement: "&& false"
+  killers: [operate::ops::rules::a_new_partition_needs_rules_if_another_has_them]
+
+- id: R-join-rules-of-others
+  what: "a new partition needs rules if another has them"
+  file: shared/src/transactions/operate/set_partition.rs
+  text: "tx.exists(FIND_RULES_OF_OTHERS, ()).await?"
   replacement: "false"
-  killers: [operate::ops::rules::a_partition_on_a_second_branch_is_told_of_missing_rules_and_of_clashes]
+  killers: [operate::ops::rules::a_new_partition_needs_rules_if_another_has_them]
 
 - id: R-move-since-read
   what: "the partition still has the project and the branch that were read"
@@ -1813,6 +1820,20 @@
   text: "!Rights::without_rules(identity).may(Act::Ask, &about)"
   replacement: "false"
   killers: [admit::approvals::asking::a_job_is_named_only_by_its_claims_and_needs_a_rule]
+
+- id: R-rights-only-operators-grant
+  what: "without rules, only an operator grants and revokes"
+  file: shared/src/transactions/admit/clearing.rs
+  text: "!Rights::without_rules(identity).may(Act::AskForAccess, &about)"
+  replacement: "false"
+  killers: [scenarios::rights::without_rules::only_an_operator_grants_and_revokes]
+
+- id: R-rights-holds-of-others
+  what: "without rules, only an operator replaces the hold of another caller"
+  file: shared/src/transactions/admit/marks.rs
+  text: "!rights.may(Act::EndHold, &About::hold(hold))"
+  replacement: "false"
+  killers: [scenarios::rights::without_rules::a_caller_ends_and_replaces_only_its_own_holds]
 
 - id: R-approvals-stale
   what: "unconfirmed rules admit no grant"

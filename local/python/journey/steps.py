@@ -60,6 +60,14 @@ def strangers_are_refused_before_any_rule_exists(site: Deployment) -> None:
 
 
 @step
+def without_rules_only_operators_grant_and_revoke(site: Deployment) -> None:
+    for line in ("grant eve@example.com billing-db --role admin", "revoke bob@example.com billing-db"):
+        site.portal().muster(line, exits=NOT_ALLOWED, says='callers: ["token:portal"]')
+        site.person("ann").muster(line, exits=NOT_ALLOWED, says="only operators grant and revoke")
+    same(site.repository.pull_requests(), [])
+
+
+@step
 def only_an_operator_turns_the_rules_on(site: Deployment) -> None:
     for caller in (site.person("ann"), site.job(), site.portal()):
         caller.muster("rules on -m 'owners approve'", exits=NOT_ALLOWED, says="not an operator")
