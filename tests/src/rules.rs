@@ -2,11 +2,15 @@
 
 use std::sync::Arc;
 
+use adapters::config::OperatorRule;
+use admit::AdmitState;
 use model::ids::{OperationId, ProposalId};
 use model::proposal::Ending;
 use model::request::{Request, blob_id};
 use model::rules::{Identity, Kind, Rules};
 use model::state::OwnerVerdict;
+use serde_json::{Value, json};
+use shared::Store;
 use shared::transactions::admit::proposals::{Decide, DecideOutcome, EndProposal};
 use shared::transactions::admit::{AdmitOutcome, Member, Terms, admit_one};
 use shared::transactions::command::{Command, CommandOutcome};
@@ -19,6 +23,28 @@ use crate::world::World;
 pub fn person(name: &str) -> Identity {
     let opaque = principal(&format!("00u{}", &blob_id(&name.to_lowercase())[..12]));
     Identity { kind: Kind::SignedIn, person: Some(subject(name)), ..Identity::named(opaque) }
+}
+
+/// The API, for which each call without an authorizer comes from this operator.
+pub fn api_of_operator(store: Store, name: &str) -> AdmitState {
+    let operators = Some(OperatorRule { claim: "sub".into(), value: name.into() });
+    AdmitState { dev_principal: Some(principal(name)), operators, ..AdmitState::on(store) }
+}
+
+/// A call that API Gateway has verified by its signature for AWS. It has a new idempotency key.
+pub fn signed_call(arn: &str, method: &str, path: &str, body: &Value) -> adapters::Request {
+    let (path, query) = path.split_once('?').unwrap_or((path, ""));
+    let event = json!({
+        "version": "2.0", "routeKey": "$default", "rawPath": path, "rawQueryString": query,
+        "headers": { "content-type": "application/json", "idempotency-key": OperationId::new() },
+        "requestContext": {
+            "stage": "$default",
+            "http": { "method": method, "path": path, "protocol": "HTTP/1.1", "sourceIp": "192.0.2.7", "userAgent": "test" },
+            "authorizer": { "iam": { "userArn": arn, "accountId": "123456789012" } },
+        },
+        "body": body.to_string(), "isBase64Encoded": false,
+    });
+    admit::plain_request(lambda_http::request::from_str(&event.to_string()).expect("an event of API Gateway"))
 }
 
 /// This caller's request, with a new key.

@@ -11,7 +11,7 @@ import { field, searchForm, textInput } from "muster/forms.js";
 const OFFERS_MIN = 25;
 const READS_MAX = 5;
 
-/** What a partition without rules allows. @type {Rule} */
+/** What a partition without rules allows. Only operators get its offers. @type {Rule} */
 const ANYTHING = {
   name: "", roles: ["*"], longest_s: null, approvals: 0, approvers: [], break_glass: false, for_self: true, for_others: true,
   needs_reason: false,

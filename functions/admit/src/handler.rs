@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use adapters::Request;
-use adapters::config::{AdmitConfig, CallersConfig, ClaimNames, ConfigError, OperatorRule, SignIn};
+use adapters::config::{AdmitConfig, CallersConfig, ClaimNames, ConfigError, SignIn};
 use adapters::rounds::Rounds;
 use api::caller::{SignInMode, Stack};
 use http::Response;
@@ -23,6 +23,7 @@ use shared::Store;
 use shared::hot_row::{Limits, Mode};
 use shared::transactions::admit::{Admission, Admissions, AdmitOutcome, Proposed, Terms};
 
+pub use adapters::config::OperatorRule;
 pub use caller::Caller;
 use caller::bearer::Bearer;
 pub use caller::{bearer, identity, standing};

@@ -2,6 +2,7 @@
 
 mod new_stack;
 mod plans;
+mod rights;
 mod team;
 
 use std::path::PathBuf;

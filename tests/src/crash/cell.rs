@@ -17,7 +17,7 @@ use super::spool::Spool;
 use super::stop_points::{RETRY_AFTER, StopPoints};
 use super::story::{Invocation, Story, step};
 use super::verdict::{self, Findings};
-use crate::commands::{REQUESTER, principal};
+use crate::commands::REQUESTER;
 use crate::deadline::DEADLINE;
 use crate::forge::TOKEN;
 use crate::journey::{Journey, stop_at};
@@ -183,7 +183,7 @@ impl Recovery<'_> {
         let event: Value = self.invocation.event.clone();
         match self.invocation.function {
             Function::Admit => {
-                let state = admit::AdmitState { dev_principal: Some(principal(REQUESTER)), ..admit::AdmitState::on(relay.store.clone()) };
+                let state = crate::rules::api_of_operator(relay.store.clone(), REQUESTER);
                 let request = lambda_http::request::from_str(&event.to_string()).expect("an event of API Gateway");
                 let answer = admit::handle(&state, request).await.expect("every request is answered");
                 assert!(answer.status().is_success(), "{answer:?}");

@@ -12,7 +12,7 @@ use super::hints;
 use super::plan::{Function, Halt, Plan, VARIABLE};
 use super::spool::Spool;
 use super::stop_points::StopPoints;
-use crate::commands::{REQUESTER, principal};
+use crate::commands::REQUESTER;
 use crate::journey::stop_at;
 
 /// Runs the function that the variable names. Without the variable it does nothing.
@@ -37,7 +37,7 @@ pub async fn run() {
     let event = plan.event;
     let answer = match plan.function {
         Function::Admit => {
-            let state = admit::AdmitState { dev_principal: Some(principal(REQUESTER)), ..admit::AdmitState::on(relay.store) };
+            let state = crate::rules::api_of_operator(relay.store, REQUESTER);
             let request = from_str(&event.to_string()).expect("an event of API Gateway");
             let answer = admit::handle(&state, request).await.expect("every request is answered");
             format!("{} {:?}", answer.status(), answer.body())

@@ -34,6 +34,8 @@ pub const OLGA: &str = "olga@example.com";
 
 pub struct Api {
     pub state: AdmitState,
+    /// Without rules, only operators grant and revoke. Most tests are not about that, so [`Api::send`] lets each caller do it.
+    grants_as_operator: bool,
 }
 
 /// An answer.
@@ -51,7 +53,15 @@ impl Api {
 
     pub fn on(store: Store) -> Self {
         let operators = Some(OperatorRule { claim: "groups".into(), value: "operators".into() });
-        Self { state: AdmitState { operators, call_limit: muster_tests::deadline::DEADLINE, ..AdmitState::on(store) } }
+        Self {
+            state: AdmitState { operators, call_limit: muster_tests::deadline::DEADLINE, ..AdmitState::on(store) },
+            grants_as_operator: true,
+        }
+    }
+
+    /// Only [`OLGA`] is an operator, also for grants and revokes.
+    pub fn with_plain_callers(self) -> Self {
+        Self { grants_as_operator: false, ..self }
     }
 
     pub fn strict(mut self) -> Self {
@@ -66,7 +76,12 @@ impl Api {
 
     /// Sends an event unchanged.
     pub async fn send(&self, event: &Value) -> HttpAnswer {
-        self.answer(lambda_http::request::from_str(&event.to_string()).expect("an event of API Gateway")).await
+        let request = lambda_http::request::from_str(&event.to_string()).expect("an event of API Gateway");
+        let mut state = self.state.clone();
+        if self.grants_as_operator && !is_only_change(request.body()) {
+            state.operators = sender_as_operator(event).or(state.operators);
+        }
+        Self::answer(&state, request).await
     }
 
     /// Calls as `muster serve` does, which passes the caller's identity. Each call has a new idempotency key.
@@ -76,11 +91,11 @@ impl Api {
         let event = with_header(event, "idempotency-key", OperationId::new().as_str());
         let mut request = lambda_http::request::from_str(&event.to_string()).expect("an event of API Gateway");
         request.extensions_mut().insert(Arc::new(who.clone()));
-        self.answer(request).await
+        Self::answer(&self.state, request).await
     }
 
-    async fn answer(&self, request: lambda_http::Request) -> HttpAnswer {
-        let answer = ::admit::handle(&self.state, request).await.expect("every request is answered");
+    async fn answer(state: &AdmitState, request: lambda_http::Request) -> HttpAnswer {
+        let answer = ::admit::handle(state, request).await.expect("every request is answered");
         let (parts, body) = answer.into_parts();
         let body = serde_json::from_slice(body.as_ref()).expect("every answer is JSON");
         let answer = HttpAnswer { status: parts.status.as_u16(), headers: parts.headers, body };
@@ -153,6 +168,22 @@ impl HttpAnswer {
         assert_eq!(self.header("allow").is_some(), self.status == 405, "{self:?}");
         assert_eq!(self.header("www-authenticate").is_some(), self.status == 401, "{self:?}");
     }
+}
+
+fn is_only_change(body: &[u8]) -> bool {
+    let text = String::from_utf8_lossy(body);
+    text.contains("\"change\"") && !text.contains("\"grant\"") && !text.contains("\"revoke\"")
+}
+
+/// The setting that makes the caller of this event an operator. `None`: the event sends no request.
+fn sender_as_operator(event: &Value) -> Option<OperatorRule> {
+    let context = &event["requestContext"];
+    if context["http"]["method"] != "POST" || !event["rawPath"].as_str()?.contains("/requests") {
+        return None;
+    }
+    let rule = |claim: &str, value: &Value| Some(OperatorRule { claim: claim.into(), value: value.as_str()?.into() });
+    let authorizer = &context["authorizer"];
+    rule("sub", &authorizer["jwt"]["claims"]["sub"]).or_else(|| rule("userArn", &authorizer["iam"]["userArn"]))
 }
 
 pub fn grant_body(subject: &str) -> Value {

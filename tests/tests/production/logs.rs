@@ -60,7 +60,7 @@ async fn logs_follow_a_request_and_contain_no_private_data() {
     let user = user(&journey.world, PASSWORD).await;
     let url = url_of(&journey.world, &user, PASSWORD);
     let store = journey.world.store_with(|options| options.url = url);
-    let state = AdmitState::on(store);
+    let state = muster_tests::rules::api_of_operator(store, "caller");
     let grant = |target: &str| json!({"subject_id": SUBJECT, "target_key": target, "action": "grant", "attributes": {"role": ATTRIBUTE}});
     let landed = operation_of(&post(&state, 1, &grant("db")).await);
     let batch = journey.claimed().await;

@@ -3,6 +3,7 @@
 //! `table.rs` names the roles for each act. This file finds out whether a caller has a role for an object.
 
 mod about;
+mod missing_rule;
 mod table;
 
 use super::{Identity, Kind, Persons, Rule};
@@ -10,6 +11,7 @@ use crate::ids::{PartitionKey, SubjectId, TargetKey};
 use crate::rules::stored::RuleSet;
 use crate::state::Action;
 pub use about::{About, ReviewParties};
+pub use missing_rule::only_for_operators;
 pub use table::{Act, Role};
 
 /// A caller, and the rules of all partitions.
@@ -52,6 +54,8 @@ impl<'c> Rights<'c> {
         match role {
             Role::Anyone | Role::Caller => true,
             Role::CallerWithoutRules => about.partition.is_some() && set.is_none() && caller.kind != Kind::Job,
+            Role::SenderWithoutRules => self.has(Role::CallerWithoutRules, about) && self.has(Role::Sender, about),
+            Role::OperatorWithoutRules => self.has(Role::CallerWithoutRules, about) && caller.is_operator,
             Role::CallerOfRule => !self.open_rules(about).is_empty(),
             Role::CallerOfHoldRule => self.open_rules(about).iter().any(|rule| rule.hold),
             Role::CallerOfRevokeRule => self.has_revoke_rule(about),

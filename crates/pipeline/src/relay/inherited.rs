@@ -15,6 +15,7 @@ use model::files::{BaseFiles, Kind};
 use model::ids::OperationId;
 use model::request::ChangedPlace;
 use model::request::{Change, FileEdit, WrittenIn};
+use shared::read::rules::rule_set_of;
 use shared::read::values::Branches;
 use shared::read::{marks, moves};
 
@@ -36,6 +37,18 @@ struct Check<'c> {
 
 fn refusal(operation: &OperationId, reason: String) -> Expelled {
     Expelled { operation: operation.clone(), code: "edit_refused", reason }
+}
+
+/// The holds that protect their values against this member. A hold may replace the value of another hold. Without rules, only an urgent
+/// hold of an operator may do that to the hold of another caller.
+fn holds_against((operation, change): &Member, holds: &[Mark], has_rules: bool) -> Vec<Mark> {
+    match holds.iter().find(|hold| hold.operation_id == *operation) {
+        Some(own) if has_rules || own.passes_freeze => Vec::new(),
+        Some(own) => holds.iter().filter(|other| other.principal != own.principal && other.created_at < own.created_at).cloned().collect(),
+        // The trial of a rollback has no mark.
+        None if change.is_rollback() => Vec::new(),
+        None => holds.to_vec(),
+    }
 }
 
 impl Relay {
@@ -62,7 +75,10 @@ impl Relay {
                     Some(reason) => Some(reason),
                     None => Box::pin(check.broken_chart(member)).await?,
                 };
-                refused.extend(reason.map(|reason| refusal(operation, reason)));
+                match reason {
+                    Some(reason) => refused.push(refusal(operation, reason)),
+                    None => others.push(member),
+                }
             } else if change.expects().is_empty() || layout.is_some_and(|layout| expects_only_own_environment(change, layout)) {
                 others.push(member);
             } else {
@@ -89,10 +105,9 @@ impl Check<'_> {
             return Ok(Vec::new());
         };
 
-        // A hold may replace the value of another hold.
-        let is_checked = |(operation, change): &Member| {
-            holds.iter().all(|hold| hold.operation_id != *operation)
-                && change.writes().paths().iter().any(|path| held.paths.contains(*path))
+        let has_rules = rule_set_of(store, self.scope.partition).await?.is_some();
+        let is_checked = |member: &Member| {
+            !holds_against(member, &holds, has_rules).is_empty() && member.1.writes().paths().iter().any(|path| held.paths.contains(*path))
         };
         let members: Vec<&Member> = members.iter().copied().filter(|member| is_checked(member)).collect();
         let edited = members.iter().flat_map(|(_, change)| change.writes().paths()).filter(|path| held.paths.contains(*path));
@@ -113,7 +128,7 @@ impl Check<'_> {
         for member in members {
             let Some(after) = texts_after(member, &files, &texts) else { continue };
             let after = readers.table(&after, self.scope.places, self.scope.secrets);
-            if let Some((_, environment)) = passed_hold(&before, &after, &holds) {
+            if let Some((_, environment)) = passed_hold(&before, &after, &holds_against(member, &holds, has_rules)) {
                 // The requester may not be allowed to read the hold.
                 let reason =
                     format!("{environment} gets a held value that this change would alter; once the hold is released, start a new job");

@@ -245,6 +245,18 @@ async fn a_held_removal_of_an_override_protects_the_inherited_value() {
 }
 
 #[tokio::test]
+async fn without_rules_only_an_operator_overrides_the_value_that_another_caller_holds() {
+    let shop = Shop::declaring(&INHERITING).await;
+    shop.journey.world.sql("DELETE FROM owner", ()).await;
+    shop.journey.world.sql("DELETE FROM rule_set", ()).await;
+    let hold = |file: &str, tag: &str| format!("set {file} image.tag={tag} --create --hold -m incident --wait");
+
+    shop.expect("ann", &hold(SHARED, "v3"), 0, "").await;
+    shop.expect("cy", &hold(&path("prod/cart"), "v4"), 8, "prod gets a held value").await;
+    shop.expect("olga", &hold(&path("prod/cart"), "v5"), 0, "").await;
+}
+
+#[tokio::test]
 async fn an_override_lands_only_over_the_inherited_value_of_its_plan() {
     let hotfix = "image:\n  repository: a/cart\n  tag: v1-fix\n";
     let other_key = "image:\n  repository: a/cart\n  tag: v1\nreplicas: 2\n";

@@ -2,9 +2,11 @@
 
 use std::borrow::Cow;
 
+use model::ids::PartitionKey;
 use model::moment::Moment;
-use model::rules::rights::{About, Act, Rights};
-use model::rules::{JudgedRequest, Rule};
+use model::request::Request;
+use model::rules::rights::{About, Act, Rights, only_for_operators};
+use model::rules::{Identity, JudgedRequest, Rule};
 use model::state::Action;
 
 use super::decide::Cleared;
@@ -28,15 +30,8 @@ pub(super) fn clear(member: &Member, state: &StoredState, now: Moment) -> Result
     let routed = state.route(request, &request.target).ok();
     let key = routed.as_ref().or(state.targets.get(&request.target).map(|target| &target.partition));
     let Some(set) = key.and_then(|key| state.rules.get(key)) else {
-        let about = About::target(key.map_or("", |key| key.as_str()), &request.target);
-        return match key.and_then(|key| state.partitions.get(key)) {
-            // The rules were turned off between two reads.
-            Some(partition) if partition.has_rules => Err(AdmitOutcome::Preempted),
-            _ if !Rights::without_rules(identity).may(Act::Ask, &about) => {
-                Err(AdmitOutcome::NotAllowed { reason: "a job's own token can be used only in a partition with rules".into() })
-            }
-            _ => Ok(Clearing::Enters(Cleared { requester, clearance: None })),
-        };
+        check_without_rules(identity, request, key, state)?;
+        return Ok(Clearing::Enters(Cleared { requester, clearance: None }));
     };
     if state.partitions.get(&set.partition).is_some_and(|partition| partition.is_closed) {
         return Err(AdmitOutcome::PartitionClosed { partition: set.partition.clone() });
@@ -64,4 +59,30 @@ pub(super) fn clear(member: &Member, state: &StoredState, now: Moment) -> Result
         return Ok(Clearing::Enters(Cleared { requester, clearance: Some(rule.clearance(&set.commit_sha, Vec::new())) }));
     }
     Ok(Clearing::NeedsApproval(Box::new(rule.clone())))
+}
+
+/// `key`: the partition of the request, which may not exist.
+fn check_without_rules(
+    identity: &Identity,
+    request: &Request,
+    key: Option<&PartitionKey>,
+    state: &StoredState,
+) -> Result<(), AdmitOutcome> {
+    let stored = key.and_then(|key| state.partitions.get_key_value(key));
+    // The rules were turned off between two reads.
+    if stored.is_some_and(|(_, partition)| partition.has_rules) {
+        return Err(AdmitOutcome::Preempted);
+    }
+
+    let about = About::target(key.map_or("", |key| key.as_str()), &request.target);
+    if !Rights::without_rules(identity).may(Act::Ask, &about) {
+        return Err(AdmitOutcome::NotAllowed { reason: "a job's own token can be used only in a partition with rules".into() });
+    }
+
+    // A later check refuses a request without a partition. Its target may be in a file of another partition that is not read yet.
+    let Some((key, _)) = stored else { return Ok(()) };
+    if request.action != Action::Change && !Rights::without_rules(identity).may(Act::AskForAccess, &about) {
+        return Err(AdmitOutcome::NotAllowed { reason: only_for_operators(key, identity, request) });
+    }
+    Ok(())
 }

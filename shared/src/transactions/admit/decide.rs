@@ -4,6 +4,7 @@ use model::decide::values::order::Mark;
 use model::ids::{OperationId, PartitionKey, SubjectId};
 use model::moment::Moment;
 use model::request::{Change, GrantChange, PathRow, Request};
+use model::rules::rights::Rights;
 use model::rules::{Clearance, Rule};
 use model::state::{AccessStatus, Action, OperationStatus};
 
@@ -115,6 +116,9 @@ pub(super) fn ordered(admitted: &Admitted<'_>, is_proposal: bool, state: &mut St
     state.marks.follow_folders(admitted, siblings);
     let has_rules = state.partitions.get(&admitted.partition).is_some_and(|partition| partition.has_rules);
     let marks = state.marks.draft(admitted, is_proposal, has_rules, state.now, state.secrets(&admitted.partition));
+    if !has_rules && let Some(caller) = &admitted.member.caller {
+        state.marks.check_holds_of_others(&marks, &Rights::without_rules(caller))?;
+    }
     state.marks.check(&marks, admitted.member)?;
     if is_proposal {
         state.proposals.check_number(admitted.member)?;

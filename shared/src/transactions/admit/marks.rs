@@ -15,6 +15,7 @@ use model::decide::values::order::{Mark, Ruling, Stage, Terms};
 use model::ids::{OperationId, ProposalId};
 use model::moment::Moment;
 use model::request::blob_id;
+use model::rules::rights::{About, Act, Rights};
 use model::secrets::Patterns;
 use model::state::{Action, OperationStatus};
 use serde_json::json;
@@ -205,6 +206,16 @@ impl Marks {
         }
         let met: Vec<&Mark> = self.all.iter().filter(|mark| drafts.iter().any(|draft| draft.touches(mark))).collect();
         self.numbers.check(&member.request, waits_in_turn, underway.without_value(), &met)
+    }
+
+    /// A new hold passes other holds. In a partition without rules, it passes only those that its caller may also end.
+    pub fn check_holds_of_others(&self, drafts: &[Mark], rights: &Rights<'_>) -> Result<(), AdmitOutcome> {
+        let own: Vec<&Mark> = drafts.iter().filter(|draft| draft.holds).collect();
+        let met = self.all.iter().filter(|other| own.iter().any(|draft| draft.touches(other)) && other.is_hold_in_force(&self.all));
+        match met.filter(|hold| !rights.may(Act::EndHold, &About::hold(hold))).max_by_key(|hold| hold.created_at) {
+            Some(hold) => Err(AdmitOutcome::PlaceHeld { operation: hold.operation_id.clone(), hold: held_in_words(&own, hold) }),
+            None => Ok(()),
+        }
     }
 
     /// Ends the proposals that the change replaces or holds, and returns one mark of each with the ruling.

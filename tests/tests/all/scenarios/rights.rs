@@ -3,6 +3,7 @@
 mod company;
 mod costly;
 mod document;
+mod without_rules;
 
 use std::collections::BTreeSet;
 

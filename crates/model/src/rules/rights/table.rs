@@ -32,6 +32,8 @@ rights! {
         => Caller,
     Ask "send a request, within the conditions of its rule" ["POST /requests", "POST /requests/batch"]
         => CallerWithoutRules | CallerOfRule,
+    AskForAccess "send a grant or a revoke" []
+        => OperatorWithoutRules | CallerOfRule,
     ReadRequest "read a request, a proposal or an access"
         ["GET /requests", "GET /requests/{id}", "GET /proposals", "GET /proposals/{id}", "GET /accesses"]
         => Sender | Subject | ApproverOfTarget | ApproverOfProposal | Reader | Operator,
@@ -41,7 +43,7 @@ rights! {
         => Sender | CallerWithoutRules | CallerOfRule | ApproverOfFile | ApproverOfProposal | Reader | Operator,
     // A second revoke is answered with the first one, so its caller must be able to follow that one.
     FollowRevoke "read a revoke by its id, without its reason and its approval" []
-        => CallerWithoutRules | CallerOfRevokeRule,
+        => CallerOfRevokeRule,
     ReadTarget "list all requests and accesses of a target" []
         => ApproverOfTarget | Reader | Operator,
     WithdrawRequest "withdraw a request" ["DELETE /requests/{id}"]
@@ -63,7 +65,7 @@ rights! {
     AskForHold "ask for a hold" []
         => CallerWithoutRules | CallerOfHoldRule,
     EndHold "end a hold" ["DELETE /holds/{id}"]
-        => CallerWithoutRules | Holder | ApproverOfHold | Operator,
+        => SenderWithoutRules | Holder | ApproverOfHold | Operator,
     ReadReviews "read the due reviews and the decisions" ["GET /reviews", "GET /reviews/decisions"]
         => Owner | Reader | Operator,
     Review "keep or remove the access of another person" ["POST /reviews/decisions"]
@@ -105,6 +107,8 @@ roles! {
     Anyone "anyone" "needs no sign-in",
     Caller "caller" "has signed in, and is not locked out",
     CallerWithoutRules "caller without rules" "is any caller but a CI job, in a partition without rules",
+    SenderWithoutRules "sender without rules" "has sent the request, in a partition without rules",
+    OperatorWithoutRules "operator without rules" "is an operator, in a partition without rules",
     CallerOfRule "caller of a rule" "is among the `callers` of a rule for this action, target and file, also if it needs approval",
     CallerOfHoldRule "caller of a hold rule" "is a caller of such a rule with `hold: true`",
     CallerOfRevokeRule "caller of a revoke rule" "is among the `callers` of a rule for revokes of this subject and target",

@@ -83,7 +83,7 @@ impl Asking<'_> {
         let rules: Vec<OfferedRule> =
             if takes_grants { open_to(Action::Grant).filter_map(|rule| self.offered(rule)).collect() } else { Vec::new() };
         let about = About::target(partition.as_str(), target);
-        let allows_anything = self.sight.has(Role::CallerWithoutRules, &about);
+        let allows_anything = self.sight.has(Role::OperatorWithoutRules, &about);
         let revokes = |rule: &Rule| {
             !rule.break_glass
                 && self.for_whom().is_some_and(|subject| rule.has_subject(caller.person.as_ref(), subject, &self.sight.persons))

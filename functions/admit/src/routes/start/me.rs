@@ -20,7 +20,7 @@ pub(crate) async fn show(state: &AdmitState, caller: &Caller) -> Answered {
     };
     let partitions = partitions(&state.store).await.map_err(problems::store)?;
     let open = partitions.iter().filter(|partition| partition.closed_at.is_none());
-    let of_rules = open.filter_map(|partition| warning(state, &sight, &partition.key));
+    let of_rules = open.filter_map(|partition| warning(&sight, &partition.key));
     let warnings: Vec<String> = caller.warnings().iter().cloned().chain(of_rules).collect();
     let is_named = |name: &&String| sight.rule_sets.iter().any(|set| set.rules.groups().any(|group| group == name.as_str()));
     answer::ok(&Me {
@@ -38,12 +38,8 @@ pub(crate) async fn show(state: &AdmitState, caller: &Caller) -> Answered {
     })
 }
 
-fn warning(state: &AdmitState, sight: &Sight<'_>, partition: &PartitionKey) -> Option<String> {
-    let Some(set) = sight.rule_set(partition.as_str()) else {
-        let warning =
-            || format!("The partition {partition} has no rules, so every person who signs in can grant and revoke any access in it.");
-        return state.has_company_sign_in.then(warning);
-    };
+fn warning(sight: &Sight<'_>, partition: &PartitionKey) -> Option<String> {
+    let set = sight.rule_set(partition.as_str())?;
     let warning = match (set.is_stale, &set.problem) {
         _ if set.is_awaited() => format!("The partition {partition} accepts no request until its branch has a valid {FILE}."),
         (true, _) => {

@@ -66,6 +66,8 @@ pub(crate) async fn release(state: &AdmitState, caller: &Caller, id: &str, reque
     if !may_end(reason.as_ref().is_some_and(|text| !text.trim().is_empty())) {
         return Err(problems::refused(if may_end(true) {
             "the rule for this hold needs a reason; send \"reason\" in the query, and say why you release it"
+        } else if sight.rule_set(first.partition_key.as_str()).is_none() {
+            "another caller holds these keys, and the partition has no rules; ask that caller or an operator to release them"
         } else if sight.rule_set(first.partition_key.as_str()).is_some_and(|set| set.is_stale) {
             "Muster cannot confirm the rules now, so only an operator can release these keys"
         } else {

@@ -1,17 +1,25 @@
 //! The doctor's checks of the rules: they are on where people sign in, current, possible to meet, and protected by the fence.
 
+use std::collections::BTreeSet;
+
 use api::ops::checks::Check;
-use model::ids::PartitionKey;
+use model::ids::{PartitionKey, Principal};
 use model::rules::{FILE, gitea_warnings};
+use model::state::Action;
 use shared::StoreError;
+use shared::read::admit::requests::{RequestFilter, requests};
 use shared::read::operate::doctor::fence::{ADD_FENCE, is_fenced};
 use shared::read::partitions::partitions;
 use shared::read::rules::rule_sets;
 use shared::read::siblings;
 use shared::read::sweep::rules_files::{RulesFile, rules_files};
+use shared::read::view::Page;
 use shared::store::Store;
 
 use crate::settings::rules::unmet_on_branch;
+
+/// The requests among which the doctor looks for grants.
+const NEWEST_REQUESTS: u32 = 200;
 
 pub async fn examine(store: &Store, has_sign_in: bool) -> Result<Vec<Check>, StoreError> {
     let files = rules_files(store).await?;
@@ -25,9 +33,12 @@ pub async fn examine(store: &Store, has_sign_in: bool) -> Result<Vec<Check>, Sto
             Check::failed("schema.fence", problem, ADD_FENCE)
         });
     }
-    if has_sign_in {
-        let open = partitions(store).await?.into_iter().filter(|one| one.closed_at.is_none()).map(|one| one.key);
-        checks.extend(open.filter(|key| files.iter().all(|file| file.partition != *key)).map(|key| without_rules(&key)));
+    let open = partitions(store).await?.into_iter().filter(|one| one.closed_at.is_none()).map(|one| one.key);
+    for key in open.filter(|key| files.iter().all(|file| file.partition != *key)) {
+        let senders = senders_of_grants(store, &key).await?;
+        if has_sign_in || !files.is_empty() || !senders.is_empty() {
+            checks.push(without_rules(&key, &senders));
+        }
     }
     Ok(checks)
 }
@@ -55,10 +66,25 @@ pub async fn open_groups(store: &Store, groups: &[String]) -> Result<Vec<Check>,
     Ok(warnings.into_iter().map(|risk| Check::warning("sign_in.groups", risk, format!("correct OPERATOR_VALUE or {FILE}"))).collect())
 }
 
-fn without_rules(partition: &PartitionKey) -> Check {
+/// The callers who have sent the newest grants of the partition. Muster does not store whether they were operators.
+async fn senders_of_grants(store: &Store, partition: &PartitionKey) -> Result<BTreeSet<String>, StoreError> {
+    let filter = RequestFilter { without_adopted: true, ..RequestFilter::default() };
+    let newest = requests(store, &filter, &Page { after: None, limit: NEWEST_REQUESTS }).await?.items;
+    let grants = newest.into_iter().filter(|request| request.action == Action::Grant && request.partition == partition.as_str());
+    let is_muster = |name: &str| name == Principal::muster().as_str() || name.starts_with("muster:");
+    // The names of the server's own machine are those of operators.
+    Ok(grants.map(|grant| grant.requested_by).filter(|name| !is_muster(name) && !name.ends_with("@localhost")).collect())
+}
+
+fn without_rules(partition: &PartitionKey, senders: &BTreeSet<String>) -> Check {
+    let mut problem = "the partition has no rules, so each caller may change its values, and only operators grant and revoke".to_owned();
+    if !senders.is_empty() {
+        let names = Vec::from_iter(senders.iter().map(String::as_str)).join(", ");
+        problem += &format!("; these callers have sent grants, and each one that is no operator needs a rule: {names}");
+    }
     Check::warning(
         format!("rules.{partition}"),
-        "the partition has no rules, so each person who can sign in may grant and revoke every access",
+        problem,
         format!("commit {FILE} to the target branch, and run `muster rules on --partition {partition}`"),
     )
 }

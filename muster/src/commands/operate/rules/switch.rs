@@ -20,7 +20,7 @@ use crate::screen::Screen;
 pub enum Switch {
     /// Operators: judge each request of a partition by muster-rules.yaml of its target branch
     On(Order),
-    /// Operators: admit each request of a partition without rules, and end its open proposals
+    /// Operators: turn the rules of a partition off, and end its open proposals
     Off(Order),
     /// Operators: show the rules in force
     Show {
@@ -75,7 +75,9 @@ async fn set(client: &Client, Order { partition, signed }: &Order, state: State,
             }
             _ => result(
                 answer.outcome,
-                format!("Rules are off for `{partition}`. Each caller may now ask for everything, without approval."),
+                format!(
+                    "Rules are off for `{partition}`. Each caller may now change values without approval. Only operators grant and revoke."
+                ),
                 format!("turn rules off for `{partition}`, and end its open proposals."),
                 format!("Rules are already off for `{partition}`."),
             ),
@@ -90,7 +92,9 @@ async fn set(client: &Client, Order { partition, signed }: &Order, state: State,
 fn show(sets: &[RuleSetView], partition: Option<&str>, screen: &Screen) {
     if sets.is_empty() {
         let which = partition.map_or_else(|| "No partition has rules".to_owned(), |name| format!("The partition {name} has no rules"));
-        screen.say(&format!("{which}, so each caller may ask for everything. `muster rules on` turns rules on."));
+        screen.say(&format!(
+            "{which}, so each caller may change values, and only operators grant and revoke. `muster rules on` turns rules on."
+        ));
     }
     // The partitions of a branch have the same rules. A person reads them once.
     let is_same = |a: &RuleSetView, b: &RuleSetView| a.commit_sha == b.commit_sha && a.problem == b.problem && a.stale == b.stale;

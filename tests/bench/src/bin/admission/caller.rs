@@ -129,7 +129,10 @@ impl Api {
         let store = Store::new(StoreOptions { connections, ..StoreOptions::new(url) }).map_err(|why| anyhow!(why))?;
         // As in a deployment, each request checks whether it must ask for a round. No round starts here, so only the first one asks.
         let admissions = Admissions::new(store.clone(), Terms { asks_rounds: true, ..Terms::default() }, Some(Limits::default()));
-        Ok(Self(AdmitState { admissions, dev_principal: Some(Principal::parse("bench")?), ..AdmitState::on(store) }))
+        let mut state = AdmitState { admissions, dev_principal: Some(Principal::parse("bench")?), ..AdmitState::on(store) };
+        // Without rules, only an operator grants.
+        state.operators = Some(admit::OperatorRule { claim: "sub".into(), value: "bench".into() });
+        Ok(Self(state))
     }
 
     /// The answer's body.

@@ -72,17 +72,16 @@ async fn the_offers_continue_after_a_scan_that_found_nothing() {
         SELECT name, 'default' FROM JSON_TABLE(?, '$[*]' COLUMNS (name VARCHAR(20) PATH '$')) AS j";
     scene.world.sql(insert, (json!(names).to_string(),)).await;
     assert!(scene.get(&person("sue"), "/offers").await.each("offers", "target_key").is_empty());
-    assert_eq!(scene.listed(&person("sue"), "offers", "search=", "target_key").await, ["db", "db-other", "wiki"]);
+    assert_eq!(scene.listed(&person("sue"), "offers", "search=", "target_key").await, ["db", "wiki"]);
 }
 
 #[tokio::test]
 async fn everyone_is_warned_about_the_rules_and_operators_get_the_cause() {
-    let mut scene = Scene::new().await;
+    let scene = Scene::new().await;
     let of_token = json!(["Muster does not know which person you are, because the setting PERSON_CLAIM is not set."]);
     assert_eq!(scene.get(&caller(Kind::SignedIn, "00u1"), "/me").await.body["warnings"], of_token);
-    scene.api.state.has_company_sign_in = true;
     let warnings = async |name: &str| scene.get(&person(name), "/me").await.body["warnings"].to_string();
-    assert!(warnings("sue").await.contains("partition other has no rules"));
+    assert_eq!(warnings("sue").await, "[]");
     scene.world.sql("UPDATE rule_set SET problem = 'line 3 names eve'", ()).await;
     let of_employee = warnings("sue").await;
     let of_operator = warnings("olga").await;

@@ -41,6 +41,7 @@ impl Mark {
 
 impl<'o> About<'o> {
     pub fn hold(one: &'o Mark) -> Self {
-        Self { subject: Some(&one.subject_id), ..Self::file(&one.partition_key, &one.target_key, &one.path) }
+        let file = Self::file(&one.partition_key, &one.target_key, &one.path);
+        Self { subject: Some(&one.subject_id), requested_by: Some(one.principal.as_str()), ..file }
     }
 }

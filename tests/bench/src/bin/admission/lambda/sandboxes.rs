@@ -20,6 +20,7 @@ pub const AT_ONCE: usize = 64;
 /// In this time the processes connect, and prepare their statements.
 const WARM_UP: Duration = Duration::from_secs(1);
 const ISSUER: &str = "https://login.example.com";
+const PORTAL: &str = "arn:aws:iam::000000000000:user/portal";
 /// The variables of a stack with the default parameters.
 const VARIABLES: [(&str, &str); 11] = [
     ("AWS_LAMBDA_FUNCTION_NAME", "muster-admit"),
@@ -49,12 +50,18 @@ impl Callers {
         }
     }
 
+    /// The caller is an operator, because the partition has no rules.
     fn variables(self) -> &'static [(&'static str, &'static str)] {
         match self {
-            Self::Program => &[("CALLERS_SIGN_IN_WITH", "iam")],
-            Self::Person => {
-                &[("CALLERS_SIGN_IN_WITH", "jwt"), ("JWT_ISSUER", ISSUER), ("JWT_AUDIENCE", "muster"), ("PERSON_CLAIM", "email")]
-            }
+            Self::Program => &[("CALLERS_SIGN_IN_WITH", "iam"), ("OPERATOR_CLAIM", "userArn"), ("OPERATOR_VALUE", PORTAL)],
+            Self::Person => &[
+                ("CALLERS_SIGN_IN_WITH", "jwt"),
+                ("JWT_ISSUER", ISSUER),
+                ("JWT_AUDIENCE", "muster"),
+                ("PERSON_CLAIM", "email"),
+                ("OPERATOR_CLAIM", "sub"),
+                ("OPERATOR_VALUE", "ann"),
+            ],
         }
     }
 
@@ -62,7 +69,7 @@ impl Callers {
     fn event(self) -> Value {
         let subject = format!("{UNIQUE}@example.com");
         let authorizer = match self {
-            Self::Program => json!({ "iam": { "userArn": "arn:aws:iam::000000000000:user/portal" } }),
+            Self::Program => json!({ "iam": { "userArn": PORTAL } }),
             Self::Person => {
                 json!({ "jwt": { "claims": { "iss": ISSUER, "sub": "ann", "email": "ann@example.com", "email_verified": "true" } } })
             }
