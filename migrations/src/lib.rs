@@ -3,7 +3,7 @@
 //! Only a file with a name such as `V1__name.sql` is a migration. `schema.sql` shows their result.
 
 use mysql_async::prelude::Queryable;
-use mysql_async::{Conn, Opts, OptsBuilder, Pool, SslOpts};
+use mysql_async::{Conn, DriverError, Opts, OptsBuilder, Pool, SslOpts};
 use refinery::Target;
 
 mod fence;
@@ -43,6 +43,11 @@ pub enum MigrationError {
          name its PEM file in DATABASE_CA, or for a stack in the parameters DatabaseCa and DatabaseCaLayer"
     )]
     UnknownAuthority,
+    #[error(
+        "the database cannot be reached for the migrations, because its server has no TLS: turn TLS on there. If you trust the network, \
+         `muster` also takes a URL that ends with ?require_ssl=false"
+    )]
+    NoTls,
     #[error("{problem}; nothing was changed: {}", shared::server_version::UPGRADE)]
     TooOld { problem: String },
     #[error("the lock for the migrations cannot be asked for")]
@@ -77,13 +82,17 @@ pub enum MigrationError {
 impl MigrationError {
     /// The driver wraps the error of the TLS library in an I/O error, so this reads its text.
     fn of_connection(error: mysql_async::Error) -> Self {
-        if error.to_string().contains("UnknownIssuer") { Self::UnknownAuthority } else { Self::Unreachable(error) }
+        match error {
+            mysql_async::Error::Driver(DriverError::NoClientSslFlagFromServer) => Self::NoTls,
+            _ if error.to_string().contains("UnknownIssuer") => Self::UnknownAuthority,
+            _ => Self::Unreachable(error),
+        }
     }
 }
 
 /// Applies the migrations that the database of `url` does not have yet, and returns their names in order.
 ///
-/// If the URL contains `require_ssl=true`, the server's certificate is verified with the public authorities and those of Amazon RDS.
+/// With [TLS](shared::addressed), the server's certificate is verified with the public authorities and those of Amazon RDS.
 ///
 /// Several processes may call this at once: the second one waits, and then finds nothing to do.
 ///
@@ -116,7 +125,7 @@ pub async fn apply_to(options: Opts) -> Result<Vec<String>, MigrationError> {
 /// # Errors
 /// If the URL is malformed.
 pub fn encrypted(url: &str, authorities: &[u8]) -> Result<Opts, MigrationError> {
-    let options = Opts::from_url(url).map_err(|_| MigrationError::Malformed)?;
+    let options = shared::addressed(url).map_err(|_| MigrationError::Malformed)?;
     let ssl = trusting(options.ssl_opts().cloned().unwrap_or_default(), &[authorities]);
     Ok(OptsBuilder::from_opts(options).ssl_opts(Some(ssl)).prefer_socket(false).into())
 }
@@ -204,12 +213,12 @@ async fn apply_until(options: Opts, target: Target) -> Result<Vec<String>, Migra
     Ok(report.applied_migrations().iter().map(ToString::to_string).collect())
 }
 
-/// Connection options for the database of `url`, with TLS only if the URL contains `require_ssl=true`.
+/// Connection options for the database of `url`, with TLS as [`shared::addressed`] says.
 ///
 /// # Errors
 /// If the URL is malformed.
 pub fn options(url: &str, authorities: &[u8]) -> Result<Opts, MigrationError> {
-    let options = Opts::from_url(url).map_err(|_| MigrationError::Malformed)?;
+    let options = shared::addressed(url).map_err(|_| MigrationError::Malformed)?;
     let encrypted = options.ssl_opts().cloned().map(|ssl| trusting(ssl, &[RDS_AUTHORITIES, authorities]));
     Ok(OptsBuilder::from_opts(options).ssl_opts(encrypted).into())
 }
@@ -224,9 +233,9 @@ mod tests {
 
     #[test]
     fn an_encrypted_connection_trusts_the_authorities_of_rds() {
-        let asked = options("mysql://u:p@h:1/muster?require_ssl=true", b"").expect("an address");
+        let asked = options("mysql://u:p@h:1/muster", b"").expect("an address");
         let trusted = asked.ssl_opts().expect("it is encrypted").root_certs().len();
         assert_eq!(trusted, 1);
-        assert!(options("mysql://u:p@h:1/muster", b"").expect("an address").ssl_opts().is_none());
+        assert!(options("mysql://u:p@h:1/muster?require_ssl=false", b"").expect("an address").ssl_opts().is_none());
     }
 }

@@ -31,7 +31,7 @@ pub mod transactions;
 pub mod tx;
 
 pub use error::StoreError;
-pub use store::{AddressSource, Looking, STATEMENTS_OF_ADMISSION, Store, StoreOptions, Tls};
+pub use store::{AddressSource, Looking, STATEMENTS_OF_ADMISSION, Store, StoreOptions, Tls, addressed};
 pub use tx::{Decision, Guarded, Tx, commit, refuse, rerun};
 
 /// The result of a large asynchronous function that other crates call. The body of an `async fn` is compiled again in each crate that

@@ -21,7 +21,7 @@ use crate::json_rows::without_nulls;
 use crate::tx::Probe;
 
 use address::Address;
-pub use address::{AddressSource, Looking, Tls};
+pub use address::{AddressSource, Looking, Tls, addressed};
 pub(crate) use options::STATEMENTS;
 pub use options::{STATEMENTS_OF_ADMISSION, StoreOptions};
 

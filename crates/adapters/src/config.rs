@@ -42,7 +42,7 @@ pub struct DatabaseConfig {
     /// `DATABASE_SECRET`: `SECRET#KEY`, from which the address is read again when the server refuses the password.
     /// IAM authentication would be another source here.
     pub secret: Option<SecretKey>,
-    /// TLS is required unless the stage is local. `DATABASE_CA` adds authorities to the public ones.
+    /// TLS is required unless the stage is local: then the URL decides. `DATABASE_CA` adds authorities to the public ones.
     pub tls: Tls,
     /// `SANDBOXES`: number of sandboxes that hold a connection, as a sum such as `20+2+2`; without it there is no limit.
     pub sandboxes: Option<u32>,

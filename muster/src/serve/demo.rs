@@ -91,7 +91,7 @@ impl Demo {
         // The demo always uses its own forge.
         settings.remove("GITLAB_URL");
         settings.extend([
-            ("STAGE", "local".to_owned()),
+            ("ALLOW_NO_SIGN_IN", "true".to_owned()),
             ("DATABASE_URL", self.database_url.clone()),
             ("FORGE", self.forge.kind().key().to_owned()),
             ("FORGE_URL", self.forge.url()),

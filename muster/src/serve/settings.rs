@@ -13,7 +13,6 @@ use anyhow::{Result, anyhow, bail};
 use pipeline::outbound::Receiver;
 use serde::Deserialize;
 
-use crate::address::is_here;
 use crate::environment::variable;
 use crate::input;
 use crate::near::nearest;
@@ -159,6 +158,7 @@ impl Sources {
         let webhook = noted(WebhookConfig::from(&lookup), &mut problems);
         let entries = Entries { tokens: self.file.tokens.clone(), job_issuers: self.file.job_issuers.clone() };
         problems.extend(entries.problems(admit.as_ref().and_then(|admit| admit.callers.issuer.as_ref())));
+        self.check_sign_in(&mut problems);
         let scraper = self.scraper(&mut problems);
         let round_every = self.seconds("ROUND_EVERY_S", 60, &mut problems);
         let sweep_every = self.seconds("SWEEP_EVERY_S", 60, &mut problems);
@@ -205,9 +205,23 @@ impl Sources {
         })
     }
 
-    /// A database on this machine needs no encryption. Any other has it, unless `stage` is `local`.
+    /// The stage decides only whether the database gets TLS.
     fn stage(&self) -> &'static str {
-        if self.get("DATABASE_URL").is_some_and(|url| is_here(&url)) { "local" } else { "prod" }
+        let options = self.get("DATABASE_URL").and_then(|url| shared::addressed(&url).ok());
+        if options.is_some_and(|options| options.ssl_opts().is_none()) { "local" } else { "prod" }
+    }
+
+    /// A proxy on this machine would bring everybody in, so it is not enough that the server listens only here.
+    fn check_sign_in(&self, problems: &mut Vec<String>) {
+        let is_allowed = self.get("ALLOW_NO_SIGN_IN").is_some_and(|value| value == "true");
+        let has_sign_in = self.get("JWT_ISSUER").is_some() || !self.file.tokens.is_empty() || !self.file.job_issuers.is_empty();
+        if !has_sign_in && !is_allowed {
+            problems.push(
+                "no caller can sign in; set JWT_ISSUER and JWT_AUDIENCE, or add the entry of `muster token NAME --operator` to the file of \
+                 --config. To make every caller on this machine an operator instead, set ALLOW_NO_SIGN_IN=true"
+                    .into(),
+            );
+        }
     }
 
     fn scraper(&self, problems: &mut Vec<String>) -> Option<Token> {

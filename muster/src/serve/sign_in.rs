@@ -10,7 +10,6 @@ use axum::http::HeaderMap;
 use axum::http::header::{HOST, ORIGIN};
 use model::rules::{Identity, Kind, gitea_warnings};
 use shared::Store;
-use shared::read::partitions::partitions;
 use shared::read::rules::rule_sets;
 
 use super::api_tokens::{FileState, TokenFile};
@@ -105,21 +104,15 @@ impl SignIn {
     }
 }
 
-/// A warning for each partition without rules, and each group that a user can create. A fault is only a warning too, because operators need
-/// the server to repair it.
+/// A warning for each group that a user can create. A fault is only a warning too, because operators need the server to repair it.
 pub(super) async fn warnings(store: &Store, provider: &Provider) -> Vec<String> {
-    let (all, ruled) = match tokio::try_join!(partitions(store), rule_sets(store)) {
-        Ok(both) => both,
-        Err(why) => return vec![format!("the rules cannot be read ({why}). Run `muster doctor`.")],
-    };
-    let open = all.into_iter().filter(|partition| partition.closed_at.is_none());
-    let keys = open.map(|partition| partition.key).filter(|key| ruled.iter().all(|set| set.partition != *key));
-    let groups = provider.operator_group.as_deref().into_iter().chain(ruled.iter().flat_map(|set| set.rules.groups()));
-    let of_groups = if provider.is_gitea { gitea_warnings(groups) } else { Vec::new() };
-    keys.map(|key| format!("the partition {key} has no rules, so every person who signs in can grant any access. See `muster rules on`."))
-        .chain(of_groups)
-        .chain(provider.accepts_anyone.then(|| "anyone can get an account at JWT_ISSUER, and sign in. Set MEMBER_CLAIMS.".to_owned()))
-        .collect()
+    if !provider.is_gitea {
+        return Vec::new();
+    }
+    match rule_sets(store).await {
+        Ok(sets) => gitea_warnings(provider.operator_group.as_deref().into_iter().chain(sets.iter().flat_map(|set| set.rules.groups()))),
+        Err(why) => vec![format!("the rules cannot be read ({why}). Run `muster doctor`.")],
+    }
 }
 
 /// A browser lets any page send requests to this machine. Without sign-in, requests from pages of other sites are refused.

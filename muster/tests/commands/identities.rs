@@ -21,9 +21,7 @@ async fn nested_claims_name_persons_and_operators_and_an_overage_is_explained() 
         ("OPERATOR_CLAIM", "realm_access.roles"),
         ("OPERATOR_VALUE", "ops"),
     ];
-    let mut server = Server::start(&journey, &settings).await;
-    let warning = server.next_line().await;
-    assert!(warning.contains("the partition default has no rules"), "{warning}");
+    let server = Server::start(&journey, &settings).await;
     let operator = issuer.sign(&json!({ "https://example.com/user": { "email": PERSON }, "realm_access": { "roles": ["dev", "ops"] } }));
     let found = me(&server, &operator).await;
     assert_eq!([&found["name"], &found["person"], &found["is_operator"]], [&json!("00ueve"), &json!(PERSON), &json!(true)]);

@@ -42,6 +42,8 @@ pub fn command_of(binary: &str, words: &[&str]) -> Command {
     // Without other credentials, the AWS SDK would call the metadata service of EC2.
     command.env("AWS_EC2_METADATA_DISABLED", "true");
     command.env("SSL_CERT_FILE", ROOT_CERTIFICATE);
+    // Most tests are not about the sign-in. A server with tokens or an issuer ignores this.
+    command.env("ALLOW_NO_SIGN_IN", "true");
     command
 }
 

@@ -1,9 +1,10 @@
 //! The database's address, its users, and the certificates that are accepted from its server.
 
+use std::net::IpAddr;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use mysql_async::{Error as MysqlError, Opts, OptsBuilder};
+use mysql_async::{Error as MysqlError, Opts, OptsBuilder, UrlError};
 
 use crate::BoxFuture;
 use crate::error::code;
@@ -15,7 +16,7 @@ const LOOK_LIMIT: Duration = Duration::from_secs(3);
 /// Whether a session is encrypted, and which authorities are trusted.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub enum Tls {
-    /// Encrypted if the address contains `require_ssl=true`. Public authorities are trusted.
+    /// Encrypted as [`addressed`] says. Public authorities are trusted.
     #[default]
     AsAddressed,
     /// Always encrypted. Public authorities and the given ones are trusted (PEM, one or many, or none).
@@ -86,10 +87,28 @@ impl Address {
     }
 }
 
+/// The options of a URL. A database on another host gets TLS, unless the URL has `require_ssl=false`.
+///
+/// # Errors
+/// If the URL is malformed.
+pub fn addressed(url: &str) -> Result<Opts, UrlError> {
+    let opts = Opts::from_url(url)?;
+    let host = opts.ip_or_hostname().trim_matches(['[', ']']);
+    let is_here = opts.socket().is_some() || host == "localhost" || host.parse::<IpAddr>().is_ok_and(|address| address.is_loopback());
+
+    let without_fragment = url.split('#').next().unwrap_or(url);
+    let (address, query) = without_fragment.split_once('?').unwrap_or((without_fragment, ""));
+    if is_here || query.split('&').any(|pair| pair.starts_with("require_ssl=")) {
+        return Ok(opts);
+    }
+    // The driver reads `verify_ca` and `verify_identity` only beside this parameter.
+    Opts::from_url(&format!("{address}?require_ssl=true&{query}"))
+}
+
 /// # Errors
 /// A sentence that does not quote the address, which contains a password.
 fn options(url: &str, session: &str, tls: &Tls, statements: usize) -> Result<Opts, String> {
-    let opts = Opts::from_url(url)
+    let opts = addressed(url)
         .map_err(|why| format!("the database address is not of the form mysql://user:password@host:port/database ({why})"))?;
     let ssl = match tls {
         Tls::AsAddressed => opts.ssl_opts().cloned(),
@@ -112,6 +131,20 @@ fn options(url: &str, session: &str, tls: &Tls, statements: usize) -> Result<Opt
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_database_on_another_host_gets_tls_unless_its_url_says_otherwise() {
+        let tls = |rest: &str| options(&format!("mysql://root:secret@{rest}"), "", &Tls::AsAddressed, 1).expect(rest).ssl_opts().cloned();
+        for other in
+            ["db.example.com/x", "192.0.2.1:3306/x?tcp_nodelay=true", "localhost.example.com/x#note", "localhost/x?require_ssl=true"]
+        {
+            assert!(tls(other).is_some_and(|ssl| !ssl.accept_invalid_certs() && !ssl.skip_domain_validation()), "{other}");
+        }
+        assert!(tls("db.example.com/x?verify_ca=false").is_some_and(|ssl| ssl.accept_invalid_certs()));
+        for plain in ["db.example.com/x?require_ssl=false", "localhost/x", "127.0.0.2:1/x", "[::1]:1/x", "db/x?socket=/run/mysql.sock"] {
+            assert!(tls(plain).is_none(), "{plain}");
+        }
+    }
 
     #[test]
     fn an_address_without_tls_options_uses_tls_if_it_is_required() {

@@ -30,6 +30,7 @@ pub async fn serve_with(site: &Site, schedule_s: &str, more: &[(&str, &str)]) ->
     let gitea = site.repository.gitea();
     let settings = [
         ("DATABASE_URL", site.world.url()),
+        ("ALLOW_NO_SIGN_IN", "true"),
         ("FORGE", "gitea"),
         ("FORGE_URL", gitea.url()),
         ("FORGE_TOKEN", gitea.token(User::Muster)),

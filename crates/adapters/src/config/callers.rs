@@ -37,6 +37,15 @@ impl Reading<'_> {
     pub fn callers(&mut self, stage: Stage) -> CallersConfig {
         let modes = [("iam", SignInMode::Iam), ("jwt", SignInMode::Jwt), ("tokens", SignInMode::Tokens)];
         let mode = self.one_of("CALLERS_SIGN_IN_WITH", &modes).unwrap_or(SignInMode::Iam);
+        let claim_names = self.claim_names();
+        if let Some(issuer) = self.optional("JWT_ISSUER")
+            && claim_names.members.accept_anyone_at(&issuer)
+        {
+            self.refuse(format!(
+                "anyone can get an account at {issuer}, which is the JWT_ISSUER; set MEMBER_CLAIMS to a claim that only your members have, \
+                 such as hd=example.com"
+            ));
+        }
         CallersConfig {
             mode,
             issuer: self.issuer(mode),
@@ -45,7 +54,7 @@ impl Reading<'_> {
             dev_principal: self.dev_principal(stage),
             operators: self.operators(),
             has_company_sign_in: self.optional("JWT_ISSUER").is_some(),
-            claim_names: self.claim_names(),
+            claim_names,
         }
     }
 

@@ -165,3 +165,16 @@ fn contradictory_forge_settings_are_refused() {
         assert!(error.contains(said) && !error.contains("hunter"), "{error}");
     }
 }
+
+#[test]
+fn a_public_issuer_needs_member_claims() {
+    for mode in ["jwt", "tokens"] {
+        let usual = [DATABASE, ("STAGE", "prod"), ("CALLERS_SIGN_IN_WITH", mode), ("JWT_AUDIENCE", "muster")];
+        let read = |pairs: &[(&str, &str)]| AdmitConfig::from(&table(&[&usual, pairs].concat()));
+        let google = ("JWT_ISSUER", "https://accounts.google.com");
+        let problems = read(&[google]).expect_err("strangers could sign in").problems;
+        assert!(problems.len() == 1 && problems[0].contains("set MEMBER_CLAIMS"), "{problems:?}");
+        read(&[google, ("MEMBER_CLAIMS", "hd=example.com")]).expect("only members sign in");
+        read(&[("JWT_ISSUER", "https://login.example.com")]).expect("the company's own issuer");
+    }
+}

@@ -13,7 +13,7 @@ use crate::serve::wrong;
 
 #[derive(Debug, Args)]
 pub struct MigrateOptions {
-    /// mysql://user:password@host:port/database; with require_ssl=true the certificate is verified
+    /// mysql://user:password@host:port/database; another host gets TLS, unless the URL ends with ?require_ssl=false
     #[arg(long, env = "DATABASE_URL", hide_env_values = true, value_name = "URL")]
     database: String,
     /// A PEM file of certificate authorities to trust in addition to the public ones

@@ -69,3 +69,22 @@ async fn a_server_without_sign_in_refuses_a_public_address() {
     let missing = run(command).await;
     assert!(missing.code == Some(2) && missing.err.contains("/nowhere/muster.toml"), "{missing:?}");
 }
+
+#[tokio::test]
+async fn a_server_starts_only_if_it_can_keep_strangers_out() {
+    let journey = Journey::new().await;
+    let public_issuer = [("JWT_ISSUER", "https://accounts.google.com"), ("JWT_AUDIENCE", "muster")];
+    for (settings, cure) in [(&[][..], "muster token NAME --operator"), (&public_issuer[..], "set MEMBER_CLAIMS")] {
+        // No port has this name, so the server cannot start by a mistake.
+        let mut command =
+            muster(&["serve", "--listen", "127.0.0.1:none", "--gitlab", &journey.forge.url(), "--database", journey.world.url()]);
+        command.env_remove("ALLOW_NO_SIGN_IN").env("GITLAB_TOKEN", "x").envs(settings.iter().copied());
+        let refused = run(command).await;
+        assert!(refused.code == Some(2) && refused.err.contains(cure), "{refused:?}");
+    }
+
+    let file = tempfile::NamedTempFile::new().expect("a file");
+    std::fs::write(&file, token(&["ci"]).await.1).expect("it can be written");
+    let server = Server::start(&journey, &[("MUSTER_CONFIG", file.path().to_str().expect("text")), ("ALLOW_NO_SIGN_IN", "")]).await;
+    assert_eq!(server.run(&["status"]).await.code, Some(3));
+}
