@@ -87,7 +87,8 @@ pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answere
             renamed::unblock_refused(relay, &all, &transaction.command, stop_at).await?;
         }
     }
-    if matches!(outcome, CommandOutcome::Done { .. }) && current.is_none() && (transaction.wish.require_rules || was_removed) {
+    let is_created = matches!(outcome, CommandOutcome::Done { .. }) && current.is_none();
+    if is_created && (was_removed || rules::are_awaited(&relay.store, &key).await?) {
         warnings.extend(rules::read_on_new_branch(&relay.until(stop_at), &key).await?);
     }
     if transaction.wish.project.is_some() && matches!(outcome, CommandOutcome::Done { .. } | CommandOutcome::Already { .. }) {
@@ -106,15 +107,12 @@ pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answere
     let (others, elsewhere): (Vec<Partition>, Vec<Partition>) =
         others.into_iter().partition(|one| moved.contains(&one.key) || siblings::have_one_branch(&one.settings, &settings));
     let mut clashes = Vec::new();
-    if !elsewhere.is_empty() && !settings.closed && !matches!(outcome, CommandOutcome::Refused(_) | CommandOutcome::Preempted) {
-        if !transaction.wish.require_rules {
-            warnings.extend(rules::left_open(&relay.store, &key, &others).await?);
-        }
-        if settings.project_id.is_some() && current.as_ref().is_none_or(|now| has_other_targets(&now.settings, &settings)) {
-            let found = Box::pin(clashes::of_settings(relay, &key, &settings, &elsewhere, stop_at)).await?;
-            warnings.extend(found.warnings);
-            clashes = found.clashes;
-        }
+    let may_clash = settings.project_id.is_some() && current.as_ref().is_none_or(|now| has_other_targets(&now.settings, &settings));
+    if may_clash && !elsewhere.is_empty() && !settings.closed && !matches!(outcome, CommandOutcome::Refused(_) | CommandOutcome::Preempted)
+    {
+        let found = Box::pin(clashes::of_settings(relay, &key, &settings, &elsewhere, stop_at)).await?;
+        warnings.extend(found.warnings);
+        clashes = found.clashes;
     }
     let is_shared = !others.is_empty();
     if sets_freeze {

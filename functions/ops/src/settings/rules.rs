@@ -207,6 +207,7 @@ fn as_in_file(rule: &Rule) -> Value {
 /// Reads the rules of a partition that is new on its branch. Returns a warning if its grants stay stopped.
 pub async fn read_on_new_branch(relay: &Relay, key: &PartitionKey) -> Result<Option<String>, StoreError> {
     let Some(stored) = rules_files(&relay.store).await?.into_iter().find(|file| file.partition == *key) else { return Ok(None) };
+    let is_awaited = stored.is_awaited();
     let project = ProjectRef::new(&stored.project, stored.project_id, &stored.target_branch);
     let read = async {
         let head = pipeline::branch::head(relay, &project).await?;
@@ -219,6 +220,12 @@ pub async fn read_on_new_branch(relay: &Relay, key: &PartitionKey) -> Result<Opt
         Err(EffectError::Forge(error)) => error.to_string(),
         Err(EffectError::Store(error)) => return Err(error),
     };
+    if is_awaited {
+        return Ok(Some(format!(
+            "the partition accepts no request until its branch has a valid {FILE}: {why}. To work without rules there, run \
+             `muster rules off --partition {key}`"
+        )));
+    }
     Ok(Some(format!("the partition has rules, and accepts no grants until a sweep reads a valid {FILE} on the new branch: {why}")))
 }
 
@@ -230,15 +237,7 @@ pub async fn naming(store: &Store, subject: &SubjectId) -> Result<Vec<PartitionK
     Ok(sets.into_iter().map(|set| set.partition).collect())
 }
 
-/// Warns if the partition has no rules, although others have. `branch`: the other partitions on its branch, whose rules it shares.
-pub async fn left_open(store: &Store, key: &PartitionKey, branch: &[Partition]) -> Result<Option<String>, StoreError> {
-    let files = rules_files(store).await?;
-    let is_own = |partition: &PartitionKey| partition == key || branch.iter().any(|one| one.key == *partition);
-    if files.is_empty() || files.iter().any(|file| is_own(&file.partition)) {
-        return Ok(None);
-    }
-    Ok(Some(format!(
-        "the partition {key} has no rules, although others have, so each caller may ask for everything in it without approval; commit \
-         {FILE} to its branch, and run `muster rules on --partition {key} -m REASON`"
-    )))
+/// Whether the partition accepts no request until its branch has rules.
+pub async fn are_awaited(store: &Store, key: &PartitionKey) -> Result<bool, StoreError> {
+    Ok(rules_files(store).await?.iter().any(|file| file.partition == *key && file.is_awaited()))
 }

@@ -94,6 +94,9 @@ const UPDATE_READ_PARTITION: &str = sql!(
 
 const FIND_RULES: &str = "/* set_partition.find_rules */ SELECT 1 FROM rule_set WHERE partition_key = ?";
 
+const FIND_RULES_OF_OTHERS: &str = "/* set_partition.find_rules_of_others */ \
+    SELECT 1 FROM rule_set JOIN merge_partition USING (partition_key) WHERE is_removed = 0 LIMIT 1";
+
 /// The new branch has never confirmed the stored rules. So grants stop until Muster has read its file.
 const UNCONFIRM_RULES: &str = "/* set_partition.unconfirm_rules */ \
     UPDATE rule_set SET confirmed_at = '1970-01-01', problem = 'the partition has moved, and the file of its new branch is not read yet', \
@@ -150,7 +153,15 @@ impl Guarded for SetPartition {
             // Its old requests keep their secrets.
             settings.secrets = settings.secrets.joined(&Patterns { plain: Vec::new(), ..removed.settings.secrets.clone() });
         }
-        if let Some(refusal) = self.in_the_way(tx, current.as_ref(), &settings, &siblings).await? {
+        let needs_rules = self.wish.require_rules || current.is_none() && tx.exists(FIND_RULES_OF_OTHERS, ()).await?;
+        let awaits_rules = needs_rules && current.is_none() && siblings.is_empty();
+        if needs_rules
+            && !awaits_rules
+            && let Some(refusal) = self.on_branch_without_rules(tx, &siblings).await?
+        {
+            return refuse(CommandOutcome::Refused(refusal));
+        }
+        if let Some(refusal) = self.in_the_way(tx, current.as_ref(), &settings, &siblings, awaits_rules).await? {
             return refuse(CommandOutcome::Refused(refusal));
         }
         if current.as_ref().is_some_and(|now| is_another_project(&now.settings, &settings)) {
@@ -178,7 +189,7 @@ impl Guarded for SetPartition {
         {
             copy_rules(tx, &sibling.key, &self.partition).await?;
         }
-        if self.awaits_rules(current.as_ref(), &siblings) && !tx.exists(FIND_RULES, (&self.partition,)).await? {
+        if awaits_rules && !tx.exists(FIND_RULES, (&self.partition,)).await? {
             await_rules(tx, &self.partition, &self.command).await?;
         }
         if let Some(now) = current.as_ref().filter(|now| moves(&now.settings, &settings)) {
@@ -228,8 +239,18 @@ impl SetPartition {
         self.command.conclude(tx, &concerns, Change { before: now.to_json(), after }).await
     }
 
-    fn awaits_rules(&self, current: Option<&Partition>, siblings: &[Partition]) -> bool {
-        self.wish.require_rules && current.is_none() && siblings.is_empty()
+    /// The partitions of a branch share their rules, so one of them cannot wait for rules alone.
+    async fn on_branch_without_rules(&self, tx: &mut Tx<'_>, siblings: &[Partition]) -> Result<Option<PartitionRefusal>, StoreError> {
+        let first = siblings.first().map_or(&self.partition, |sibling| &sibling.key);
+        if tx.exists(FIND_RULES, (&self.partition,)).await? || tx.exists(FIND_RULES, (first,)).await? {
+            return Ok(None);
+        }
+        let cause = format!("this branch already works without rules; `muster rules on --partition {first}` turns them on");
+        Ok(Some(if self.wish.require_rules {
+            PartitionRefusal::UnfitSetting(InputError::invalid("require_rules", format!("require_rules: {cause}")))
+        } else {
+            PartitionRefusal::Sibling(format!("a new partition needs rules, because others have them, but {cause}"))
+        }))
     }
 
     async fn in_the_way(
@@ -238,6 +259,7 @@ impl SetPartition {
         current: Option<&Partition>,
         settings: &Settings,
         siblings: &[Partition],
+        awaits_rules: bool,
     ) -> Result<Option<PartitionRefusal>, StoreError> {
         for Partition { key, settings: other, .. } in siblings.iter().filter(|one| !one.settings.closed && !settings.closed) {
             if let Some(part) = overlap(&settings.allowed_prefixes, &other.allowed_prefixes) {
@@ -256,11 +278,7 @@ impl SetPartition {
         }
         let own_rules = tx.exists(FIND_RULES, (&self.partition,)).await?;
         let branch_rules = if let Some(sibling) = siblings.first() { tx.exists(FIND_RULES, (&sibling.key,)).await? } else { own_rules };
-        let has_rules = own_rules || branch_rules || self.awaits_rules(current, siblings);
-        if self.wish.require_rules && !has_rules {
-            let why = "require_rules: this branch already works without rules; `muster rules on` turns them on";
-            return Ok(Some(PartitionRefusal::UnfitSetting(InputError::invalid("require_rules", why))));
-        }
+        let has_rules = own_rules || branch_rules || awaits_rules;
         if has_rules && let Some(conflict) = settings.access_layout().conflict_with_rules() {
             return Ok(Some(PartitionRefusal::UnfitSetting(InputError::invalid(settings.access_layout().setting(), conflict))));
         }

@@ -243,7 +243,7 @@ async fn a_partition_that_requires_rules_has_empty_ones_until_its_file_comes() {
 }
 
 #[tokio::test]
-async fn a_partition_on_a_second_branch_is_told_of_missing_rules_and_of_clashes() {
+async fn a_partition_on_a_second_branch_is_told_of_clashes() {
     let journey = with_rules("bob").await;
     let mut wish = on_second_branch(&journey).await;
     for (team, members) in [("web", "[ann]"), ("empty", "[]")] {
@@ -254,12 +254,45 @@ async fn a_partition_on_a_second_branch_is_told_of_missing_rules_and_of_clashes(
         wish["dry_run"] = json!(dry_run);
         let answer = order(&journey, "set_partition", wish.clone()).await;
         assert_eq!(answer["clashes"], json!(["empty", "web"]), "{answer}");
-        assert!(["has no rules", "such as second-"].iter().all(|words| answer["warnings"].to_string().contains(words)), "{answer}");
+        assert!(answer["warnings"].to_string().contains("such as second-"), "{answer}");
     }
     wish["places"][0]["target"] = json!("second-{target_key}");
     let cured = order(&journey, "set_partition", wish.clone()).await;
     assert_eq!((&cured["outcome"], &cured["clashes"]), (&json!("done"), &Value::Null), "{cured}");
+}
+
+#[tokio::test]
+async fn a_new_partition_needs_rules_if_another_has_them() {
+    let journey = with_rules("bob").await;
+    let mut wish = on_second_branch(&journey).await;
+    let created = order(&journey, "set_partition", wish.clone()).await;
+    assert!(created["warnings"].to_string().contains("muster rules off --partition second"), "{created}");
+    order(&journey, "set_target", json!({ "target_key": "web", "partition": "second" })).await;
+    let operator = model::rules::Identity { is_operator: true, ..muster_tests::rules::person("olga") };
+    let grant = async || format!("{:?}", journey.world.ask(&operator, muster_tests::grant("ann", "web")).await);
+    assert!(grant().await.contains("has no rules yet"));
+
+    // A later change of the settings leaves the rules off.
+    order(&journey, "set_rules", json!({ "partition": "second", "on": false })).await;
+    assert_eq!(order(&journey, "set_partition", json!({ "partition": "second", "labels": ["muster"] })).await["outcome"], "done");
+    assert!(grant().await.starts_with("Admitted"));
+    assert!(check(&journey, "rules.second", SignIn::Without).await["problem"].to_string().contains("has no rules"));
     wish["require_rules"] = json!(true);
     let late = order(&journey, "set_partition", wish).await;
     assert!(late.to_string().contains("already works without rules"), "{late}");
+
+    let beside = json!({ "partition": "third", "project": "acme/access", "target_branch": "second", "allowed_prefixes": ["more/"],
+                         "path_template": "more/{target_key}/{subject_id}.json" });
+    refused(&journey, "set_partition", beside.clone(), "muster rules on --partition second").await;
+    order(&journey, "set_rules", switch(false)).await;
+    assert_eq!(order(&journey, "set_partition", beside).await["outcome"], "done");
+    assert_eq!(journey.world.count("rule_set").await, 0);
+}
+
+#[tokio::test]
+async fn doctor_names_the_callers_who_have_granted_without_rules() {
+    let journey = Journey::new().await;
+    journey.world.admitted(muster_tests::grant("ann", "db")).await;
+    let found = check(&journey, "rules.default", SignIn::Without).await;
+    assert!(found["problem"].to_string().contains(&format!("needs a rule: {}", muster_tests::commands::REQUESTER)), "{found}");
 }
