@@ -1645,7 +1645,7 @@ components:
         attributes: { $ref: "#/components/schemas/Attributes" }
         temporary:
           type: [boolean, "null"]
-          description: Needs an end. With `true`, the earlier state of the access returns at that time. Otherwise all access ends then.
+          description: Needs an end. With `true`, the earlier state of the access returns at that time. Otherwise all access ends then, unless the grant only extends a temporary role.
         sequence_of_place:
           type: [boolean, "null"]
           description: Only for the action `change`. Its `sequence` is also compared with those of other subjects and targets that set the same place and send this member. It is always true without `subject_id`.
@@ -1888,9 +1888,6 @@ components:
         notice:
           type: string
           description: Only for a single grant with `expires_at`. Says what happens to the access at that time.
-        subject_is_offboarded:
-          description: An operator has asked for a grant to a person who is locked out. Omitted if false.
-          type: boolean
         withdraw_requested:
           description: The request of a repeated key has been withdrawn, although `status` may not show that yet. Omitted if false.
           type: boolean
@@ -1908,9 +1905,6 @@ components:
         status: { type: string, enum: [OPEN] }
         duplicate: { type: boolean }
         warnings: { $ref: "#/components/schemas/Warnings" }
-        subject_is_offboarded:
-          description: An operator has asked for a grant to a person who is locked out. Omitted if false.
-          type: boolean
         rule: { type: string }
         approvers: { $ref: "#/components/schemas/Names" }
         needed: { type: integer, minimum: 1, maximum: 3 }
