@@ -77,9 +77,6 @@ pub struct AdmittedRequest {
     /// The request of a repeated key has been withdrawn, although its status may not show that yet.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub withdraw_requested: bool,
-    /// An operator has asked for a grant to a person who is locked out.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub subject_is_offboarded: bool,
     /// Tells a caller of the API what happens at the end of a grant.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub notice: Option<String>,
@@ -97,23 +94,12 @@ pub struct OpenedProposal {
     pub approvers: Vec<String>,
     pub needed: u8,
     pub deadline: String,
-    /// An operator has asked for a grant to a person who is locked out.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub subject_is_offboarded: bool,
     /// One sentence for each doubtful value of a change.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
 }
 
 impl Admitted {
-    pub fn subject_is_offboarded(&self) -> bool {
-        match self {
-            Self::Request(request) => request.subject_is_offboarded,
-            Self::Proposal(proposal) => proposal.subject_is_offboarded,
-            Self::EndedProposal { .. } => false,
-        }
-    }
-
     /// The id of the request, or of the proposal.
     pub fn id(&self) -> &str {
         match self {

@@ -70,7 +70,7 @@ pub use format::Format;
 pub use images::digests::belong_together;
 pub use images::names::{is_name_of, name_places};
 pub use lasting::lasting;
-pub use mistakes::{TextMistake, may_keep_type, mistakes, with_kept_types};
+pub use mistakes::{TextMistake, may_keep_type, mistakes, two_readings, with_kept_types};
 pub use names::{distance, folded, is_same_entry};
 pub use number::{AsWritten, is_single, number, rounded, written};
 pub use parts::{NAME, REF, TAG};

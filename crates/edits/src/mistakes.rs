@@ -9,7 +9,7 @@ use crate::locate::follow;
 use crate::tree::{Id, Tree};
 use crate::{Action, Cause, Edit, Format, Refusal, Step, describe, documents, parts, syntax};
 pub use texts::TextMistake;
-pub use types::{may_keep_type, with_kept_types};
+pub use types::{may_keep_type, two_readings, with_kept_types};
 
 /// For each member, the refusal of its first wrong edit. An edit that [`apply`](crate::apply) refuses may have none.
 pub fn mistakes(path: &str, text: &str, members: &[&[Edit]]) -> Vec<Option<Refusal>> {

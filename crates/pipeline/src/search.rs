@@ -16,10 +16,12 @@ const PART_FILES: usize = 500;
 /// With more subfolders, one list of all levels needs fewer calls than a list of each subfolder.
 const SUBFOLDERS_MAX: usize = 50;
 /// Texts that show that Git does not have the plain content of a file, each with the reason.
-const OPAQUE: [(&str, &str); 3] = [
+const OPAQUE: [(&str, &str); 5] = [
     ("version https://git-lfs.github.com/spec/", "its content is in Git LFS"),
     ("$ANSIBLE_VAULT;", "it is encrypted with Ansible Vault"),
     ("ENC[AES256_GCM,", "it is encrypted with sops"),
+    ("-----BEGIN AGE ENCRYPTED FILE-----", "it is encrypted with age"),
+    ("-----BEGIN PGP MESSAGE-----", "it is encrypted with PGP"),
 ];
 
 /// What the partitions of one branch say about its files.
@@ -45,16 +47,14 @@ pub struct Part {
     pub mentions: Vec<Mention>,
     /// The files that may give an access and were not searched, each with the reason.
     pub unsearched: Vec<Unreadable>,
-    /// The links, and the files of data whose plain content is not in Git, each with the reason.
-    pub opaque: Vec<String>,
     /// The path of its last file. `None`: no part follows.
     pub last: Option<String>,
 }
 
 impl Part {
-    fn add_opaque(&mut self, path: &str, why: &str) {
+    fn add_unsearched(&mut self, path: &str, why: &str) {
         if FileKind::of(path) == FileKind::Data {
-            self.opaque.push(format!("{path}: {why}"));
+            self.unsearched.push(Unreadable::because(path, format!("{why}, so Muster cannot search it")));
         }
     }
 }
@@ -114,10 +114,10 @@ impl<'s> Search<'s> {
             // A link has no content of its own.
             self.add(&file.path, "", &mut part);
             if file.kind == Kind::Submodule {
-                self.add_unsearched(&file.path, "it is a submodule", &mut part);
+                self.add_unread(&file.path, "it is a submodule", &mut part);
             }
             if file.kind == Kind::Link {
-                part.add_opaque(&file.path, "it is a symbolic link");
+                self.add_unread(&file.path, "it is a symbolic link", &mut part);
             }
         }
         each_content(self.at, &blobs, |number, text| {
@@ -126,12 +126,12 @@ impl<'s> Search<'s> {
             match text {
                 Ok(text) if !text.contains('\0') => {
                     if let Some((_, why)) = OPAQUE.iter().find(|(mark, _)| text.contains(*mark)) {
-                        part.add_opaque(path, why);
+                        part.add_unsearched(path, why);
                     }
                 }
                 // Text in UTF-16 can be valid UTF-8 with a zero between its letters.
-                Ok(_) | Err(Unread::NotText) => self.add_unsearched(path, "it is not UTF-8 text", &mut part),
-                Err(Unread::TooLarge) => self.add_unsearched(path, "it has more than 4 MiB", &mut part),
+                Ok(_) | Err(Unread::NotText) => self.add_unread(path, "it is not UTF-8 text", &mut part),
+                Err(Unread::TooLarge) => self.add_unread(path, "it has more than 4 MiB", &mut part),
             }
         })
         .await?;
@@ -144,11 +144,11 @@ impl<'s> Search<'s> {
         }
     }
 
-    fn add_unsearched(&self, path: &str, why: &str, part: &mut Part) {
+    fn add_unread(&self, path: &str, why: &str, part: &mut Part) {
         // The survey reports the files of places that it cannot read.
         let is_reported = self.layouts.places.iter().any(|places| places.needs_texts() && places.is_source(path, None));
-        if !is_reported && FileKind::of(path) == FileKind::Data {
-            part.unsearched.push(Unreadable::because(path, format!("{why}, so Muster cannot search it")));
+        if !is_reported {
+            part.add_unsearched(path, why);
         }
     }
 }

@@ -246,7 +246,11 @@ function askForm(offer, current, inUse) {
       action: "grant", subject_id: subject.value.trim(), target_key: offer.target_key, attributes, ...end(),
       reason: reason.value.trim() || undefined, temporary: returnsAfterwards() || undefined, break_glass: emergency.checked || undefined,
     });
-    const atEnd = returnsAfterwards() ? "At the end, the earlier access returns." : "At the end, all access to this target ends.";
+    const isExtension = own !== undefined && !mayReturn() && !lastsLongerThan(own, seconds());
+    const otherwise = isExtension
+      ? "Only the end moves. If an earlier role was to return, it returns then."
+      : "At the end, all access to this target ends.";
+    const atEnd = returnsAfterwards() ? "At the end, the earlier access returns." : otherwise;
     const done = ["Muster has your request.", answer.notice && atEnd].filter(Boolean).join(" ");
     go(answer.operation_id ? `#/request/${answer.operation_id}` : `#/proposals/${answer.proposal_id}`, done);
   });

@@ -87,7 +87,7 @@ async fn a_number_and_a_boolean_keep_their_types_also_when_the_job_runs_again() 
 }
 
 #[tokio::test]
-async fn a_text_that_does_not_get_the_expected_type_is_refused_or_named() {
+async fn a_text_that_does_not_get_the_expected_type_is_refused() {
     let (journey, server) = serving(&[(SHOP, "replicas: 2\nenabled: false\nport: 81\nzip: 12345\nworkerCount: few\n")]).await;
     let outside = tempfile::tempdir().expect("a folder");
     let set = async |words: &[&str]| run_in(outside.path(), &[&["--url", &server.url, "set", SHOP], words].concat()).await;
@@ -98,9 +98,11 @@ async fn a_text_that_does_not_get_the_expected_type_is_refused_or_named() {
 
     let clean = set(&["port=080", "replicas=03", "workerCount=many", "--wait"]).await;
     assert!(clean.code == Some(0) && !clean.err.contains("Warning"), "{clean:?}");
-    assert_fails(&set(&["zip=01234", "--wait"]).await, 0, "a value that begins with 0 or + is a text");
-    assert_fails(&set(&["threads=3", "--wait"]).await, 0, "a new key gets a text. For a number or a boolean, write threads:=VALUE");
-    let after = "replicas: 3\nenabled: false\nport: 80\nzip: \"01234\"\nworkerCount: many\nthreads: \"3\"";
+    assert_fails(&set(&["zip=01234"]).await, 1, "the new value begins with 0 or +, so you may mean a number or a text");
+    assert_fails(&set(&["threads=3"]).await, 1, "(on the command line: write KEY:=NUMBER; write KEY:='\"TEXT\"')");
+    assert_eq!(set(&[r#"zip:="01234""#, "--wait"]).await.code, Some(0));
+    assert_eq!(set(&["threads:=3", "--wait"]).await.code, Some(0));
+    let after = "replicas: 3\nenabled: false\nport: 80\nzip: \"01234\"\nworkerCount: many\nthreads: 3";
     assert_eq!(journey.file_on_main(SHOP).as_deref(), Some(after));
 }
 

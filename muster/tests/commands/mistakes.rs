@@ -74,6 +74,17 @@ fn table() -> Vec<Row> {
         insisted("version: v1", "version", json!("v2 replicas=3"), lands("version: v2 replicas=3")),
         text("logTag: a-{{.Name}}", "logTag", "b-{{.ID}}", lands("logTag: b-{{.ID}}")),
         text("image: shop:v1", "image", "shop:{{.Tag}}", refused("has a template")),
+        // No value shows the type.
+        text("ingress: {host: a}", "ingress.enabled", "false", refused("you may mean a boolean or a text")),
+        text("ingress: {host: a}", "ingress.enabled", "off", refused("you may mean a boolean or a text")),
+        text("enabled: null", "enabled", "true", refused("you may mean a boolean or a text")),
+        text("name: a", "replicas", "3", refused("you may mean a number or a text")),
+        item("ports: []", "ports", "80", refused("you may mean a number or a text")),
+        insisted("ingress: {host: a}", "ingress.enabled", json!(false), lands("ingress: {host: a, enabled: false}")),
+        insisted("name: a", "enabled", json!("false"), lands("name: a\nenabled: \"false\"")),
+        text(r#"enabled: "true""#, "enabled", "false", lands(r#"enabled: "false""#)),
+        text("image: {name: a}", "image.tag", "142", lands(r#"image: {name: a, tag: "142"}"#)),
+        text("name: a", "commit", "1234567", lands("name: a\ncommit: \"1234567\"")),
         // Types and lists.
         text("replicas: 2", "replicas", "3", lands("replicas: 3")),
         text("replicas: 2", "replicas", "three", refused("the value is a number")),

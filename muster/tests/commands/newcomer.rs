@@ -47,10 +47,10 @@ async fn a_doubtful_grant_gets_a_warning(demo: &Demo) {
     says(demo, "muster grant ben@example.com billing-db --role raeder", roles).await;
     assert_eq!(said(demo, "muster grant ida@example.com billing-db --role reader").await.lines().count(), 2, "a usual grant gets none");
     says(demo, "muster offboard emil@example.com --no-wait -m left", "locked out").await;
-    says(demo, "muster grant Emil@example.com dashboards --role reader", "Warning: Emil@example.com was offboarded, but gets this access.")
+    says(demo, "muster grant Emil@example.com dashboards --role reader", "was offboarded; if the person is back, an operator must run")
         .await;
     let import = "printf 'person,target,action,role\\nemil@example.com,billing-db,grant,reader\\n' >rows.csv; muster import rows.csv";
-    says(demo, import, "the person was offboarded").await;
+    says(demo, import, "was offboarded; if the person is back").await;
     for end in ["", "--for 9h", "--until 2d"] {
         says(demo, &format!("{AS_ANN} muster grant ann@example.com billing-db --role reader {end}"), "Ask with --for 8h,").await;
     }

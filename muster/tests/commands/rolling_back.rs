@@ -342,7 +342,7 @@ async fn each_command_names_the_new_path_of_a_moved_file() {
     shop.expect("job", &format!("history {store}"), 0, &moved).await;
     shop.expect("olga", "release FILE", 4, &format!("has moved to {store}")).await;
     shop.expect("job", "set FILE tag=v3 --wait", 1, &moved).await;
-    shop.expect("job", "set FILE tag=v4 --create --wait", 0, &format!("Warning: {moved}")).await;
+    shop.expect("job", "set FILE tag=v4 --create --wait", 1, "another file at the old path, commit it by hand").await;
 }
 
 #[tokio::test]

@@ -109,9 +109,6 @@ pub struct Admission {
     /// The request of a repeated key has been withdrawn, although its status may not show that yet.
     #[serde(default)]
     pub withdraw_requested: bool,
-    /// An operator has sent this grant for a person who is locked out.
-    #[serde(skip)]
-    pub subject_is_offboarded: bool,
     /// The partition for which this admission asked for a round, or in which a round must note the head for a change. The caller of the transaction starts the round.
     #[serde(skip)]
     pub asks_round: Option<PartitionKey>,
@@ -120,15 +117,7 @@ pub struct Admission {
 impl Admission {
     /// An admission that has created no target, and asks for no round.
     pub(crate) fn new(operation: OperationId, status: OperationStatus, created_at: String) -> Self {
-        Self {
-            operation,
-            status,
-            created_at,
-            target_is_new: false,
-            withdraw_requested: false,
-            subject_is_offboarded: false,
-            asks_round: None,
-        }
+        Self { operation, status, created_at, target_is_new: false, withdraw_requested: false, asks_round: None }
     }
 }
 

@@ -33,7 +33,6 @@ async fn an_admission_writes_all_rows_of_a_grant() {
             created_at,
             target_is_new: true,
             withdraw_requested: false,
-            subject_is_offboarded: false,
             asks_round: None
         })
     );

@@ -45,9 +45,6 @@ pub struct Offboarded {
     pub unreadable: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unlisted: Option<Unlisted>,
-    /// Encrypted files, pointers of Git LFS and symbolic links. They do not change the exit code.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub not_searched: Vec<String>,
     /// Muster has no request, access or account of the person.
     pub is_unknown: bool,
     pub refused: Vec<String>,

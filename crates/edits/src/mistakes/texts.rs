@@ -17,8 +17,6 @@ const EXPRESSIONS: [&str; 10] =
     ["${{", "$[[", "<< pipeline.", "<<pipeline.", "<< parameters.", "<<parameters.", "%build.", "%teamcity.", "<+pipeline.", "#{Octopus."];
 /// What `jq -r`, JavaScript and Python print for a missing value.
 const MISSING_VALUES: [&str; 3] = ["null", "undefined", "None"];
-/// With one of these, a text may be a variable or a template of some program.
-const PLACEHOLDER_SIGNS: [char; 7] = ['$', '{', '%', '<', '#', '[', '('];
 
 /// Why a text is probably not what its sender meant. It has only known names, because the text may be a secret.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -35,6 +33,8 @@ pub enum TextMistake {
     NoTag,
     /// A boolean, a list or a map in the place of a tag.
     NoText,
+    /// Helm reads each number as a float. So it prints `1.10` as `1.1`, `2.0` as `2`, and `20270104` as `2.0270104e+07`.
+    InexactNumber,
 }
 
 impl TextMistake {
@@ -68,12 +68,6 @@ impl TextMistake {
         matches!(self, Self::Template | Self::MoreWords) && !is_image_tag(at)
     }
 
-    /// Whether nobody can mean this text: the key surely holds a tag, and no program can make one of the text.
-    pub fn is_certain(&self, at: &[Step], text: &str) -> bool {
-        let is_no_tag = matches!(self, Self::MoreWords | Self::TagCharacters | Self::NoTag);
-        is_no_tag && holds_only_tag(at) && !text.contains(PLACEHOLDER_SIGNS) && !is_reference(text)
-    }
-
     /// What is wrong, and what the sender can check.
     pub fn in_words(&self, at: &[Step]) -> String {
         let key = if at.is_empty() { ".".to_owned() } else { place(at) };
@@ -89,6 +83,7 @@ impl TextMistake {
                     .to_owned()
             }
             Self::NoText => "is not a valid tag: a tag is a text, and no boolean, list or map".to_owned(),
+            Self::InexactNumber => "is a number whose digits Helm changes, for example 1.10 to 1.1; put it in quotes".to_owned(),
         };
         format!("the value of {key:.100} {wrong}")
     }

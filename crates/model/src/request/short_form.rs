@@ -6,7 +6,7 @@ use edits::{Action, Edit, Format, Order, Step, TextMistake};
 use serde_json::Value;
 
 use self::ordered::is_ordered;
-use super::{FileEdit, ValueChange, text_mistake};
+use super::{FileEdit, ValueChange, value_checks};
 
 /// An edit that `muster set` refuses.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -48,11 +48,7 @@ pub fn complete(change: &mut ValueChange, insisted: &[usize]) -> Vec<WrongEdit> 
         if edits::may_keep_type(edit) && !change.keep_type.contains(&position) {
             change.keep_type.push(position);
         }
-        match text_mistake(edit) {
-            Some(mistake) if !mistake.is_guess(&edit.at) => wrong.push(WrongEdit { position, cause: WrongBecause::Text(mistake) }),
-            Some(_) if !change.keep_form.contains(&position) => change.keep_form.push(position),
-            Some(_) | None => {}
-        }
+        wrong.extend(value_checks::judge(edit, position, &mut change.keep_form));
     }
 
     let edits = &mut change.writes.edits;

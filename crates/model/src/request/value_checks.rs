@@ -1,13 +1,11 @@
-//! Decides which values of a change are refused at once, and which get a warning.
-//!
-//! A change without `subject_id` is checked as `muster set` is. With `subject_id`, 0.5.0 took any value, so nearly all are still taken.
+//! Decides which values of a change are refused at once, and which a round must compare with the file.
 
 use edits::images::{KeyKind, is_image_tag};
 use edits::{Action, Advice, Edit, TextMistake};
 use serde_json::Value;
 
 use super::short_form::{self, WrongBecause, WrongEdit};
-use super::{Change, ValueChange};
+use super::{Change, FileEdit, ValueChange};
 use crate::input_error::InputError;
 
 /// Most warnings for one request. The answer to a thousand requests must still fit into an invocation.
@@ -18,6 +16,7 @@ pub fn text_mistake(edit: &Edit) -> Option<TextMistake> {
     match &edit.action {
         Action::Set(Value::Null) | Action::Add { value: Value::Null, .. } => Some(TextMistake::Empty),
         Action::Set(value) if is_image_tag(&edit.at) && !is_text_or_number(value) => Some(TextMistake::NoText),
+        Action::Set(value) if is_inexact_number(value) && KeyKind::of_place(&edit.at).selects_release() => Some(TextMistake::InexactNumber),
         Action::Set(value) | Action::Add { value, .. } => TextMistake::of(&edit.at, value.as_str()?),
         Action::Remove { value, .. } => (value == "").then_some(TextMistake::Empty),
         Action::Unset => None,
@@ -29,10 +28,23 @@ fn is_text_or_number(value: &Value) -> bool {
     value.is_string() || value.is_number() || edits::written(value).is_some()
 }
 
-/// Whether a change with `subject_id` needs `insist` for this edit.
-pub fn can_never_be_tag(edit: &Edit) -> bool {
-    let Action::Set(Value::String(text)) = &edit.action else { return false };
-    text_mistake(edit).is_some_and(|mistake| mistake.is_certain(&edit.at, text))
+fn is_inexact_number(value: &Value) -> bool {
+    match value {
+        Value::Number(number) => number.to_string().ends_with(".0") || number.as_f64().is_some_and(|number| number >= 1e6),
+        other => edits::written(other).is_some(),
+    }
+}
+
+/// The refusal of the value of one edit. If only the present value can decide, the edit gets `keep_form` instead.
+pub(super) fn judge(edit: &Edit, position: usize, keep_form: &mut Vec<usize>) -> Option<WrongEdit> {
+    let mistake = text_mistake(edit)?;
+    if !mistake.is_guess(&edit.at) {
+        return Some(WrongEdit { position, cause: WrongBecause::Text(mistake) });
+    }
+    if !keep_form.contains(&position) {
+        keep_form.push(position);
+    }
+    None
 }
 
 /// Returns the warnings. A rollback is not checked, because its values come from the file.
@@ -42,19 +54,26 @@ pub(super) fn check(change: &mut Change, insisted: &[usize], is_short_form: bool
         return Ok(Vec::new());
     }
 
-    let wrong = if is_short_form { short_form::complete(change, insisted) } else { impossible_tags(change, insisted) };
+    let wrong = if is_short_form { short_form::complete(change, insisted) } else { wrong_values(change, insisted) };
     if !wrong.is_empty() {
         return Err(wrong.iter().map(|edit| refusal(change, edit)).collect());
     }
 
-    let checked = (0..change.writes.edits.len()).filter(|position| !insisted.contains(position));
-    Ok(checked.filter_map(|position| warning(change, position)).take(WARNINGS_MAX).collect())
+    Ok(change.keep_form.iter().filter_map(|position| warning(change, *position)).take(WARNINGS_MAX).collect())
 }
 
-fn impossible_tags(change: &ValueChange, insisted: &[usize]) -> Vec<WrongEdit> {
-    let edits = change.writes.edits.iter().map(|file| &file.edit).enumerate();
-    let wrong = edits.filter(|(position, edit)| !insisted.contains(position) && can_never_be_tag(edit));
-    wrong.filter_map(|(position, edit)| Some(WrongEdit { position, cause: WrongBecause::Text(text_mistake(edit)?) })).collect()
+/// A change with `subject_id` writes its values as they are. It may also empty a setting or a digest.
+fn wrong_values(change: &mut ValueChange, insisted: &[usize]) -> Vec<WrongEdit> {
+    let mut wrong = Vec::new();
+    for (position, FileEdit { edit, .. }) in change.writes.edits.iter().enumerate() {
+        let kind = KeyKind::of_place(&edit.at);
+        let may_be_empty = !kind.selects_release() || kind == KeyKind::Digest;
+        let is_allowed = insisted.contains(&position) || (may_be_empty && text_mistake(edit) == Some(TextMistake::Empty));
+        if !is_allowed {
+            wrong.extend(judge(edit, position, &mut change.keep_form));
+        }
+    }
+    wrong
 }
 
 fn refusal(change: &ValueChange, wrong: &WrongEdit) -> InputError {
@@ -69,35 +88,7 @@ fn refusal(change: &ValueChange, wrong: &WrongEdit) -> InputError {
 
 fn warning(change: &ValueChange, position: usize) -> Option<String> {
     let edit = &change.writes.edits[position].edit;
-    if is_release_as_inexact_number(edit) {
-        return Some(format!(
-            "change.edits[{position}]: the value of {:.100} is a number whose digits Helm changes, for example 1.10 to 1.1; \
-             put it in quotes",
-            edits::place(&edit.at)
-        ));
-    }
-
-    let mistake = text_mistake(edit)?;
-    // Many settings can be empty.
-    if mistake == TextMistake::Empty && !KeyKind::of_place(&edit.at).selects_release() {
-        return None;
-    }
-
-    let result = if change.keep_form.contains(&position) && mistake.is_guess(&edit.at) {
-        "Muster rejects the request, unless the present value has this form too"
-    } else {
-        "Muster takes it as it is"
-    };
-    Some(format!("change.edits[{position}]: {}; {result}; if you mean this value, {}", mistake.in_words(&edit.at), Advice::Insist))
-}
-
-/// Helm reads each number as a float. So it prints `1.10` as `1.1`, `2.0` as `2`, and `20270104` as `2.0270104e+07`.
-/// This is only a warning, because Muster does not know which program reads the file.
-fn is_release_as_inexact_number(edit: &Edit) -> bool {
-    let Action::Set(value) = &edit.action else { return false };
-    let is_inexact = match value {
-        Value::Number(number) => number.to_string().ends_with(".0") || number.as_f64().is_some_and(|number| number >= 1e6),
-        other => edits::written(other).is_some(),
-    };
-    is_inexact && KeyKind::of_place(&edit.at).selects_release()
+    let words = text_mistake(edit)?.in_words(&edit.at);
+    let result = "Muster rejects the request, unless the present value has this form too";
+    Some(format!("change.edits[{position}]: {words}; {result}; if you mean this value, {}", Advice::Insist))
 }

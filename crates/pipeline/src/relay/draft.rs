@@ -63,8 +63,8 @@ impl Relay {
         unconfirmed.append(&mut not_allowed);
         unconfirmed.retain(|one| refused.iter().all(|gone| gone.operation != one.operation));
         refused.extend(unconfirmed);
-        for operation in leavers::older_grants(&self.store, members).await? {
-            let reason = "the person was offboarded after this grant was sent; only a new grant of an operator can give access".to_owned();
+        for operation in leavers::grants(&self.store, members).await? {
+            let reason = "the person was offboarded; if the person is back, run `muster unlock`, and send the grant again".to_owned();
             refused.push(Expelled { operation, code: OFFBOARDED, reason });
         }
         let mut left = Cow::Borrowed(&*members);
@@ -114,13 +114,16 @@ async fn fit_texts(head: At<'_>, places: &Places, members: &mut Members) -> Forg
     }
 
     let files = base(head, places, &open).await?;
+    let mut unclear = keep_types(members.iter_mut().map(|(_, change)| change), &files);
     let mut mistaken = Vec::new();
-    for (operation, change) in members.iter_mut() {
-        if let Err(reason) = check_forms(change, &files) {
+    for (position, (operation, change)) in members.iter_mut().enumerate() {
+        let of_type = unclear.remove(&position).map(|refusal| refusal.to_string());
+        if let Some(reason) = of_type.or_else(|| check_forms(change, &files).err()) {
             mistaken.push(Expelled { operation: operation.clone(), code: "edit_refused", reason });
         }
     }
 
-    keep_types(members.iter_mut().map(|(_, change)| change), &files);
-    Ok(Fitted { typed: open.into_iter().map(|(operation, _)| operation).collect(), mistaken })
+    // A rejected member keeps its stored change. So a round checks it again if an operator lets it wait again.
+    let is_final = |operation: &OperationId| mistaken.iter().all(|gone| gone.operation != *operation);
+    Ok(Fitted { typed: open.into_iter().map(|(operation, _)| operation).filter(is_final).collect(), mistaken })
 }

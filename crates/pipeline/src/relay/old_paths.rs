@@ -40,12 +40,7 @@ struct MovedAway {
 /// What a change does with one moved file.
 enum Fate {
     Follows,
-    /// It creates another file at the old path, as it has asked.
-    Creates,
-    Refused {
-        code: &'static str,
-        reason: String,
-    },
+    Refused { code: &'static str, reason: String },
 }
 
 /// What a member does in its batch.
@@ -256,7 +251,6 @@ impl OldPaths<'_> {
             }
             match self.fate(history, mark, [&*change, following], file).await? {
                 Fate::Follows => paths.insert(mark.path.clone(), file.last.to.clone()),
-                Fate::Creates => continue,
                 Fate::Refused { code, reason } => return Ok(Checked::Refused(Expelled { operation: operation.clone(), code, reason })),
             };
             first.get_or_insert((mark, file));
@@ -323,14 +317,15 @@ impl OldPaths<'_> {
             return Ok(Fate::Refused { code: "edit_refused", reason: format!("{moved}; {SEND_AGAIN}") });
         }
 
-        // A new file at the old path would look like a deploy past the hold.
         for hold in self.marks.iter().filter(|hold| hold.path == file.last.to && hold.is_hold_in_force(&self.marks)) {
             let there = Mark { path: hold.path.clone(), partition_key: hold.partition_key.clone(), ..mark.clone() };
             if held_by(&[&there], std::slice::from_ref(hold)).is_some() {
                 return Ok(Fate::Refused { code: HELD, reason: format!("{moved}, and {}", held_in_words(&[&there], hold)) });
             }
         }
-        Ok(Fate::Creates)
+        // A job that always sends `create` would deploy into a file that nothing reads.
+        let reason = format!("{moved}; {SEND_AGAIN}. If you want another file at the old path, commit it by hand");
+        Ok(Fate::Refused { code: "edit_refused", reason })
     }
 
     /// `None` also if the forge has lost the commit.

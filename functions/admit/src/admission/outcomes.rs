@@ -92,7 +92,6 @@ fn in_words(outcome: AdmitOutcome, action: Action, notice: Option<&str>) -> Resu
                 approvers: approvers.into_vec(),
                 needed,
                 deadline,
-                subject_is_offboarded: false,
                 warnings: Vec::new(),
             };
             of_proposal(StatusCode::ACCEPTED, &proposal, Admitted::Proposal(opened))
@@ -191,7 +190,6 @@ fn of_request(status: StatusCode, admission: &Admission, notice: Option<&str>) -
         created_at: admission.created_at.clone(),
         target_is_new: admission.target_is_new,
         withdraw_requested: admission.withdraw_requested,
-        subject_is_offboarded: admission.subject_is_offboarded,
         notice: notice.map(str::to_owned),
         warnings: Vec::new(),
     };

@@ -132,12 +132,8 @@ async fn admit_part(
             Err(problem) => Err(problem),
         });
     }
-    let accepted = members
-        .iter()
-        .zip(&mut decided)
-        .filter_map(|(member, answer)| Some((member.request.action, &member.request.subject, &mut answer.as_mut().ok()?.body)))
-        .collect();
-    offboarded::mark(state, caller, accepted).await;
+    let accepted = decided.iter_mut().flatten().map(|answer| &mut answer.body).collect();
+    offboarded::remove_approvers(state, accepted).await;
     let refused = members
         .iter()
         .zip(&mut decided)

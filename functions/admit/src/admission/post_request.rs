@@ -29,7 +29,7 @@ const IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
 const REST_LIMIT: Duration = Duration::from_millis(1_500);
 
 const ALL_ENDS: &str = "at expires_at all access of this subject to this target ends, also an access that existed before; to get the earlier \
-                        state back instead, send \"temporary\": true";
+                        state back instead, send \"temporary\": true. But a later end for a temporary role keeps what returns after it";
 const EARLIER_RETURNS: &str = "at expires_at the earlier state of this access returns; if the subject had no access before, it ends";
 
 fn notice(request: &request::Request) -> Option<&'static str> {
@@ -60,7 +60,7 @@ pub(crate) async fn admit(state: &AdmitState, caller: &Caller, request: &Request
         unknown_names::mark(state, vec![(action, &subject, &target, problem)]).await;
     }
     let Accepted { status, location, mut body } = answer?.with_warnings(warnings);
-    offboarded::mark(state, caller, vec![(action, &subject, &mut body)]).await;
+    offboarded::remove_approvers(state, vec![&mut body]).await;
     answer::json_at(status, &location, &body)
 }
 

@@ -75,7 +75,6 @@ struct Report {
     planned_targets: Owners,
     mentions: search::Mentions,
     unreadable: UnreadableFiles,
-    not_searched: Shown,
     refused: Vec<String>,
     /// The refusals that the same order may not meet later.
     transient: Vec<String>,
@@ -161,9 +160,7 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> An
         next = search::all_branches(relay, &open, names, from, stop_at, &mut report).await?;
     }
     let is_unknown = person.is_unknown(store).await?;
-    let Report {
-        mut requests, entries, mut probable, similar, mentions, unreadable, not_searched, refused, transient, retry_after_s, ..
-    } = report;
+    let Report { mut requests, entries, mut probable, similar, mentions, unreadable, refused, transient, retry_after_s, .. } = report;
     // The others have ended meanwhile, or this order has not reached their partition.
     let listed: BTreeSet<_> = requests.iter().map(|revoke| &revoke.operation_id).collect();
     first_revokes.retain(|revoke| !listed.contains(&revoke.operation_id));
@@ -195,7 +192,6 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> An
         unlisted: Some(Unlisted { unexplained: mentions.unexplained.unlisted(), unreadable: unreadable.problems.unlisted() }),
         unexplained: mentions.unexplained.sentences(),
         unreadable: unreadable.problems.sentences(),
-        not_searched: not_searched.sentences(),
         is_unknown,
         refused,
         transient,

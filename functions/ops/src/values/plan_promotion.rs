@@ -305,6 +305,12 @@ fn plans(
 
 fn answer(service: String, plan: Plan, target: &TargetKey) -> PromotedService {
     let mut change = json!({ "edits": plan.edits });
+    // The target gets the same number as the source, so Helm reads the same version in both.
+    for (position, file) in plan.edits.iter().enumerate() {
+        if model::request::text_mistake(&file.edit) == Some(edits::TextMistake::InexactNumber) {
+            change["edits"][position]["insist"] = json!(true);
+        }
+    }
     if !plan.expects.is_empty() {
         change["expects"] = json!(plan.expects);
     }

@@ -53,9 +53,6 @@ pub async fn ask(client: &Client, mut request: NewRequest, asking: Asking, scree
     }
     let withdraw = format!("withdraw the request: muster withdraw {}", screen.id(admitted.id()));
     notes.extend(unusual_role.map(|warning| format!("{warning}. If it is a typing error, {withdraw}")));
-    if admitted.subject_is_offboarded() {
-        notes.push(format!("Warning: {} was offboarded, but gets this access. If that is wrong, {withdraw}", request.subject_id));
-    }
     notes.extend(asking.sending.stop(client, &admitted, screen).await);
     asking.sending.show(&admitted, &label.after(&in_words(&request)), &notes, screen);
     let is_merged = matches!(&admitted.typed, Admitted::Request(request) if request.status == OperationStatus::Merged);
@@ -86,7 +83,10 @@ fn at_its_end(request: &NewRequest) -> Option<String> {
     let words = match request.expires_at.as_deref() {
         _ if request.temporary => "After that time the access ends. If the person had an access before, its role and end return.",
         None | Some("never") => return None,
-        Some(_) => "Then the whole access ends, also if the person had it before. With --for, the earlier role would return.",
+        Some(_) => {
+            "Then the whole access ends, also if the person had it before. With --for, the earlier role would return. \
+            It also returns if this only extends a role that --for has given."
+        }
     };
     Some(words.to_owned())
 }

@@ -214,7 +214,6 @@ impl InParts for orders::Offboard {
         join(earlier.entries, &mut sum.entries);
         join(earlier.mentions, &mut sum.mentions);
         join(earlier.probable, &mut sum.probable);
-        join(earlier.not_searched, &mut sum.not_searched);
         join(earlier.refused, &mut sum.refused);
         join(earlier.transient, &mut sum.transient);
         sum.retry_after_s = sum.retry_after_s.max(earlier.retry_after_s);

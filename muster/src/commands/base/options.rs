@@ -53,7 +53,7 @@ fn hint(advice: Advice) -> &'static str {
         Advice::Edit(OfEdit::Unset) => "remove it with KEY-",
         Advice::Edit(OfEdit::SubmitWhole) => "use `muster submit`",
         Advice::Edit(OfEdit::OtherFormat) => "for a file with another format, add --format",
-        Advice::Edit(OfEdit::Insist) => "write KEY:=JSON",
+        Advice::Edit(OfEdit::Insist) => "write KEY:='\"TEXT\"'",
         Advice::Edit(OfEdit::SendText) => "write KEY=TEXT",
         Advice::Edit(OfEdit::SendNumber) => "write KEY:=NUMBER",
         Advice::Edit(OfEdit::SendBoolean) => "write KEY:=true or KEY:=false",

@@ -71,11 +71,14 @@ pub(super) fn rendered(location: &Location, change: &Change, screen: &Screen) ->
     }
     check_doubtful_texts(change, &base, screen).map_err(wrong)?;
     let mut found = change.clone();
-    keep_types([&mut found], &base);
+    let refused = |why: &str| Failure::new(Kind::No, format!("with the files of your working tree: {}", options::with_hints(why)));
+    if let Some((_, unclear)) = keep_types([&mut found], &base).pop_first() {
+        return Err(refused(&unclear.to_string()));
+    }
     found.writes_mut().edits.retain(|file| !missing.contains(&file.path.as_str()));
     let rendered = render(&[(OperationId::new(), found)], &base, &[String::new()]);
-    if let Some(refused) = rendered.expelled.first() {
-        return Err(Failure::new(Kind::No, format!("with the files of your working tree: {}", options::with_hints(&refused.reason))));
+    if let Some(rejected) = rendered.expelled.first() {
+        return Err(refused(&rejected.reason));
     }
     for key in rendered.learnt.iter().flat_map(|(_, change)| added(change)) {
         screen.progress(&format!("This key is missing, and would be added: {key}"));

@@ -40,7 +40,8 @@ pub fn refusal(mistake: &TextMistake, edit: &Edit) -> String {
         | TextMistake::Variable(_)
         | TextMistake::Template
         | TextMistake::NoTag
-        | TextMistake::NoText => "",
+        | TextMistake::NoText
+        | TextMistake::InexactNumber => "",
     };
     format!("{}{advice}; to keep this text, write KEY:='\"TEXT\"'", mistake.in_words(&edit.at))
 }

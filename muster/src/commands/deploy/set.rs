@@ -7,21 +7,18 @@ use edits::{Action, Edit, Format, Step};
 use model::decide::claim::words::asked;
 use model::invisible;
 use model::request::short_form::{self, WrongBecause};
-use model::request::{Change, FileEdit, ValueChange, Writes, can_never_be_tag, subject};
+use model::request::{Change, FileEdit, ValueChange, Writes, subject, text_mistake};
 use model::secrets::Patterns;
 use serde_json::{Value, json};
 
 use super::assignment::{Assignment, has_json, list_edit, place, text_value, without_value};
 use super::location::Location;
 use super::operands::Reading;
-use super::{Options, dry_run, forms, locks, past, types, wrong};
+use super::{Options, dry_run, forms, locks, types, wrong};
 use crate::client::Connection;
 use crate::client::failure::Failure;
 use crate::commands::base::repository::Files;
 use crate::screen::Screen;
-
-/// With --create, the command asks for so many files whether they have moved.
-const CHECKED_PATHS: usize = 5;
 
 const FORMS: &str = r"Forms of FILE and KEY:
   muster set shop.yaml image.tag=v2 replicas=3 image.digest-
@@ -73,24 +70,13 @@ pub async fn set(connection: &Connection, set: Set, screen: &Screen) -> Result<(
         let expected: Vec<FileEdit> = change.edits().iter().filter(is_expected).cloned().collect();
         let (client, to) = set.options.connect(connection, files, screen).await?;
         forms::check(&client, &to.target, &change).await.map_err(wrong)?;
-        let findings = types::check(&client, &to.target, &change).await;
         // With --wait, the round's rejection is the result.
-        if !set.options.sending.wait
-            && let Some(refusal) = findings.refusal
-        {
-            return Err(refusal);
+        if !set.options.sending.wait {
+            types::check(&client, &to.target, &change).await?;
         }
-        let about_locks = locks::warnings(&client, &to.target, &change).await;
-        findings.warnings.iter().chain(&about_locks).for_each(|warning| screen.progress(warning));
+        locks::warnings(&client, &to.target, &change).await.iter().for_each(|warning| screen.progress(warning));
 
         set.options.send(&client, &to, body, &asked, &expected, screen).await?;
-        if set.create {
-            for &path in paths.iter().take(CHECKED_PATHS) {
-                if let Some(new) = past::new_path(&client, &to, path).await {
-                    screen.progress(&format!("Warning: {path} has moved to {new}. --create makes another file at the old path."));
-                }
-            }
-        }
         if !set.options.sending.wait && change.edits().iter().any(|file| file.edit.order.is_some()) {
             screen.progress("An item that its list already has will be left out. With --wait, the command names it.");
         }
@@ -100,12 +86,14 @@ pub async fn set(connection: &Connection, set: Set, screen: &Screen) -> Result<(
     dry_run::show(connection, &set.options.which, files, body, &asked, diff.as_deref(), screen).await
 }
 
-/// The member `change` of the request. A server of 0.5.0 knows neither `insist` nor `keep_form`, so it has them only where they matter.
+/// The member `change` of the request.
 fn members(change: &Change) -> Value {
     let mut members = json!({ "edits": change.edits() });
-    // Only a value from `:=` can have passed the checks with such a text.
-    for (position, _) in change.edits().iter().enumerate().filter(|(_, file)| can_never_be_tag(&file.edit)) {
-        members["edits"][position]["insist"] = json!(true);
+    // Only a value from `:=` can have passed the checks with such a mistake.
+    for (position, file) in change.edits().iter().enumerate() {
+        if text_mistake(&file.edit).is_some() && !change.keep_form().contains(&position) {
+            members["edits"][position]["insist"] = json!(true);
+        }
     }
     for (name, positions) in [("keep_type", change.keep_type()), ("keep_form", change.keep_form())] {
         if !positions.is_empty() {

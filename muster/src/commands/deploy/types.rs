@@ -21,64 +21,25 @@ struct Text<'c> {
     keeps_type: bool,
 }
 
-#[derive(Default)]
-pub struct Findings {
-    pub warnings: Vec<String>,
-    /// Why a round would reject the change.
-    pub refusal: Option<Failure>,
-}
-
 /// Looks up the keys whose present type matters. It finds nothing for a key that the server does not show in time.
-pub async fn check(client: &Client, target: &str, change: &Change) -> Findings {
+pub async fn check(client: &Client, target: &str, change: &Change) -> Result<(), Failure> {
     let texts = change.edits().iter().enumerate().filter_map(|(at, file)| Text::of(file, change.keep_type().contains(&at)));
     let doubtful: Vec<Text<'_>> = texts.filter(Text::depends_on_old_type).take(CHECKED_KEYS).collect();
     let deadline = Instant::now() + CHECK_LIMIT;
 
-    let mut findings = Findings::default();
     for text in doubtful {
         let order = present::order(target, text.file.clone());
         let Ok(answer) = timeout_at(deadline, client.order_by_api(&order)).await else { break };
-        match answer.and_then(Answer::<FoundValue>::of) {
-            Ok(found) => findings.compare(&text, &found.typed.value),
-            Err(failure) if RefusedValue::deserialize(failure.to_json()).is_ok_and(|refused| refused.code == NoValue::NotFound) => {
-                findings.note_new_key(&text);
-            }
-            Err(_) => {}
+        let present = match answer.and_then(Answer::<FoundValue>::of) {
+            Ok(found) => Some(found.typed.value),
+            Err(failure) if RefusedValue::deserialize(failure.to_json()).is_ok_and(|refused| refused.code == NoValue::NotFound) => None,
+            Err(_) => continue,
+        };
+        if let Some(refusal) = text.refusal(present.as_ref()) {
+            return Err(Failure::new(Kind::No, format!("nothing was sent: {}", options::with_hints(&refusal.to_string()))));
         }
     }
-    findings
-}
-
-/// The messages omit the text, because a new value may be a secret.
-impl Findings {
-    fn note_new_key(&mut self, text: &Text<'_>) {
-        if text.keeps_type {
-            let key = text.key();
-            self.warnings.push(format!(
-                "Warning: {} has no {key} yet, and a new key gets a text. For a number or a boolean, write {key}:=VALUE.",
-                text.file.path
-            ));
-        }
-    }
-
-    fn compare(&mut self, text: &Text<'_>, old: &Value) {
-        if old.is_string() {
-            return;
-        }
-
-        let key = text.key();
-        match text.written_over(old) {
-            Err(cause) => {
-                let refusal = Refusal { file: text.file.path.clone(), place: key, cause };
-                self.refusal = Some(Failure::new(Kind::No, format!("nothing was sent: {}", options::with_hints(&refusal.to_string()))));
-            }
-            Ok(Action::Set(Value::String(_))) if old.is_number() && text.has_leading_zero() => self.warnings.push(format!(
-                "Warning: {key} of {} is a number, but a value that begins with 0 or + is a text. For a number, write it without them.",
-                text.file.path
-            )),
-            Ok(_) => {}
-        }
-    }
+    Ok(())
 }
 
 impl<'c> Text<'c> {
@@ -90,8 +51,19 @@ impl<'c> Text<'c> {
         (has_types && has_key).then_some(Self { file, text, keeps_type })
     }
 
-    fn key(&self) -> String {
-        edits::place(&self.file.edit.at)
+    /// It omits the text, because a new value may be a secret.
+    fn refusal(&self, present: Option<&Value>) -> Option<Refusal> {
+        let FileEdit { path, edit } = self.file;
+        if let Some(old) = present
+            && !old.is_string()
+        {
+            match self.written_over(old) {
+                Err(cause) => return Some(Refusal { file: path.clone(), place: edits::place(&edit.at), cause }),
+                Ok(Action::Set(Value::String(_))) => {}
+                Ok(_) => return None,
+            }
+        }
+        if self.keeps_type { edits::two_readings(path, edit, present) } else { None }
     }
 
     /// Or a leading plus sign.

@@ -1,21 +1,13 @@
 //! The grants and accesses of persons who are locked out.
 
 use model::decide::claim::render::Members;
-use model::ids::{OperationId, SubjectId, TargetKey, folded};
+use model::ids::{OperationId, SubjectId, TargetKey};
 use model::request::Change;
-use serde_json::json;
 
 use crate::error::StoreError;
+use crate::read::standing::locked_out;
 use crate::sql::sql;
 use crate::store::Store;
-
-const LIST_OLDER_GRANTS: &str = sql!(
-    "/* leavers.list_older_grants */ SELECT request.operation_id \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$.id', name {FOLDED_NAME} PATH '$.name')) AS asked \
-    STRAIGHT_JOIN lockout FORCE INDEX (PRIMARY) ON lockout.person = asked.name \
-    STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = asked.operation_id \
-    WHERE request.created_at < lockout.locked_at"
-);
 
 const LIST_ACTIVE_ACCESSES: &str = sql!(
     "/* leavers.list_active_accesses */ SELECT binding.subject_id, binding.target_key FROM lockout FORCE INDEX (PRIMARY) \
@@ -24,18 +16,18 @@ const LIST_ACTIVE_ACCESSES: &str = sql!(
     WHERE binding.status = {AccessStatus::Active}"
 );
 
-/// The grants among these members that were admitted before their person was locked out. Only an operator can have sent a later one.
-pub async fn older_grants(store: &Store, members: &Members) -> Result<Vec<OperationId>, StoreError> {
-    let mut grants = Vec::new();
+/// The grants among these members whose persons are locked out. A grant can be older than the lock-out, or than a link to its name.
+pub async fn grants(store: &Store, members: &Members) -> Result<Vec<OperationId>, StoreError> {
+    let mut subjects = Vec::new();
     for (operation, change) in members {
         if let (Change::Grant(_), Some(purpose)) = (change, change.purpose()) {
-            grants.push(json!({ "id": operation, "name": folded(&purpose.access.subject) }));
+            subjects.push((operation, purpose.access.subject.as_str()));
         }
     }
-    if grants.is_empty() {
-        return Ok(Vec::new());
-    }
-    store.rows(LIST_OLDER_GRANTS, (json!(grants).to_string(),)).await
+
+    let names: Vec<&str> = subjects.iter().map(|(_, subject)| *subject).collect();
+    let locked = locked_out(store, &names).await?;
+    Ok(subjects.into_iter().filter(|(_, subject)| locked.contains(*subject)).map(|(operation, _)| operation.clone()).collect())
 }
 
 /// The accesses in force for which no revoke is on its way, sorted.

@@ -1,5 +1,5 @@
 //! Locks a person out under all their names, or lifts the lock-out. A new lock-out also deletes the person's approvals of open proposals.
-//! A repeated one changes nothing, unless an operator has sent a grant in between. Then it gets a new time, so that rounds refuse that grant.
+//! A repeated one changes nothing.
 //!
 //! Each write for a caller shares the lock-out gate until its COMMIT. So it is committed before a lock-out, or it sees the lock-out.
 //!
@@ -17,22 +17,12 @@ use crate::read::persons::names_in;
 use crate::read::standing::{Party, is_any_locked};
 use crate::sql::sql;
 use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
-use crate::tx::{Guarded, Inserted, Tx, TxResult, commit, refuse};
+use crate::tx::{Guarded, Inserted, Tx, TxResult, refuse};
 
 const TAKE_GATE: &str =
     "/* set_lockout.take_gate */ INSERT INTO lockout_gate (id) VALUES (1) ON DUPLICATE KEY UPDATE version = version + 1";
 
 pub(super) const INSERT_NEW_LOCKOUT: &str = "/* set_lockout.insert_new */ INSERT INTO lockout (person) VALUES (?)";
-
-const FIND_LATER_GRANT: &str = sql!(
-    "/* set_lockout.find_later_grant */ SELECT 1 FROM lockout FORCE INDEX (PRIMARY) \
-    STRAIGHT_JOIN spelling FORCE INDEX (PRIMARY) ON spelling.kind = {Spelling::Subject} AND spelling.folded = lockout.person \
-    STRAIGHT_JOIN operation request FORCE INDEX (idx_subject_target) ON request.subject_id = spelling.spelled \
-    WHERE lockout.person = ? AND request.action = {Action::Grant} AND request.created_at >= lockout.locked_at LIMIT 1"
-);
-
-const RENEW_LOCKOUT: &str =
-    "/* set_lockout.renew */ UPDATE lockout SET locked_at = CURRENT_TIMESTAMP(6), version = version + 1 WHERE person = ?";
 
 const DELETE_LOCKOUT: &str = "/* set_lockout.delete */ DELETE FROM lockout WHERE person = ?";
 
@@ -71,7 +61,6 @@ impl Guarded for SetLockout {
         let actor = Party::of_caller(&self.command.actor, None);
         let state = |locked_out: bool| json!(LockoutState { subject_id: self.person.to_string(), locked_out });
         let was_actor_locked = is_any_locked(tx, &actor).await?;
-        let is_renewed = self.is_locked && renew(tx, &names).await?;
         let mut is_changed = false;
         for name in &names {
             is_changed |= match self.is_locked {
@@ -83,8 +72,7 @@ impl Guarded for SetLockout {
             return refuse(CommandOutcome::Refused(ActorLockedOut));
         }
         if !is_changed {
-            let already = CommandOutcome::Already { state: state(self.is_locked) };
-            return if is_renewed && !self.command.dry_run { commit(already) } else { refuse(already) };
+            return refuse(CommandOutcome::Already { state: state(self.is_locked) });
         }
         let mut change = Change { before: state(!self.is_locked), after: state(self.is_locked) };
         if self.is_locked {
@@ -92,18 +80,6 @@ impl Guarded for SetLockout {
         }
         self.command.conclude_unguarded(tx, &Concerns::default(), change).await
     }
-}
-
-/// Returns whether one of the names has a grant that was later than its lock-out.
-async fn renew(tx: &mut Tx<'_>, names: &[SubjectId]) -> Result<bool, StoreError> {
-    let mut is_renewed = false;
-    for name in names {
-        if tx.exists(FIND_LATER_GRANT, (name.folded(),)).await? {
-            tx.write(RENEW_LOCKOUT, (name.folded(),)).await?;
-            is_renewed = true;
-        }
-    }
-    Ok(is_renewed)
 }
 
 /// Deletes the approvals of open proposals under these names, and returns the proposals.

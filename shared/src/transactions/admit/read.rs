@@ -163,7 +163,7 @@ async fn look_with_rights(
     targets: &Value,
     state: &mut StoredState,
 ) -> Result<Answers, StoreError> {
-    let parties = super::lockouts::to_read(members);
+    let parties = super::lockouts::parties(members);
     let mut locked = None;
     let mut linked_names = None;
     if !parties.is_empty() {

@@ -78,7 +78,6 @@ impl Guarded for Admit<'_> {
         let members = completed(&renamed.members, &state)?;
         state.revoke_keys = revoke_keys::read(tx, &members, &state).await?;
         let Decided { mut answers, admitted } = decide(&members, &mut state, self.terms)?;
-        lockouts::warn(&members, &mut answers, &state);
         let prevented_returns = due_return::prevent(tx, &members, &answers, &state.revoke_keys.met).await?;
         if self.terms.is_one_call {
             overtaken::keep_refusals(&members, &mut answers, &mut state)?;

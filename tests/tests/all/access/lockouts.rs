@@ -134,30 +134,42 @@ async fn every_route_and_action_refuses_the_person_under_any_name_until_unlock()
 }
 
 #[tokio::test]
-async fn only_an_operator_can_ask_for_the_person_but_others_can_revoke() {
+async fn nobody_can_ask_for_the_person_until_unlock() {
     let (journey, api) = company().await;
     done(&journey, "offboard", DANA).await;
     for target in ["wiki", "db"] {
-        assert_refused(&ask(&api, &person(ANN), "grant", "Dana@Example.com", target).await, "only an operator");
+        for caller in [person(ANN), operator(CY)] {
+            assert_refused(&ask(&api, &caller, "grant", "Dana@Example.com", target).await, "an operator must run `muster unlock`");
+        }
     }
+
+    done(&journey, "unlock", DANA).await;
     assert_eq!(ask(&api, &operator(CY), "grant", DANA, "wiki").await.status, 201);
-    let proposal = journey.world.proposed(&operator(CY), grant(DANA, "db")).await;
-    assert!(matches!(journey.world.approve(&proposal, BOB).await, DecideOutcome::Approved(_)));
-    assert_eq!(ask(&api, &person(ANN), "revoke", DANA, "wiki").await.status, 201);
 }
 
 #[tokio::test]
-async fn an_operator_is_warned_of_a_lockout_without_a_third_trip() {
+async fn after_a_lockout_others_can_revoke_but_cannot_approve_the_grant_of_an_operator() {
+    let (journey, api) = company().await;
+    assert_eq!(ask(&api, &operator(CY), "grant", ANN, "wiki").await.status, 201);
+    let proposal = journey.world.proposed(&operator(CY), grant(ANN, "db")).await;
+    let _ = journey.world.run(&locking(ANN)).await;
+
+    assert!(matches!(journey.world.approve(&proposal, BOB).await, DecideOutcome::LockedOut));
+    assert_eq!(ask(&api, &person(BOB), "revoke", ANN, "wiki").await.status, 201);
+}
+
+#[tokio::test]
+async fn the_check_of_a_lockout_needs_no_third_trip() {
     let world = with_rules().await;
     let _ = world.run(&locking(DANA)).await;
     let (store, network) = world.store_harmed(Moment::Commit, Harm::Reset, 0, |_| {}).await;
     let api = Api::on(store);
     let program = Identity { kind: Kind::Token, is_operator: true, ..Identity::named(principal("importer")) };
     assert_eq!(ask(&api, &program, "grant", BOB, "wiki").await.status, 201);
-    for (name, is_warned) in [(ANN, false), (DANA, true)] {
+    for (name, status) in [(ANN, 201), (DANA, 403)] {
         let before = network.trips();
         let answer = ask(&api, &program, "grant", name, "wiki").await;
-        assert_eq!((answer.status, answer.body["subject_is_offboarded"] == true, network.trips() - before), (201, is_warned, 2));
+        assert_eq!((answer.status, network.trips() - before <= 2), (status, true));
     }
 }
 

@@ -20,44 +20,47 @@ fn verdict(status: &Value, body: &Value) -> &'static str {
 }
 
 #[tokio::test]
-async fn a_body_with_a_subject_is_refused_only_for_what_can_never_be_a_tag() {
+async fn a_wrong_value_is_refused_with_and_without_a_subject() {
     let world = World::new().await;
     let api = Api::of(&world);
     let rows = [
         // The key, the value, and its verdicts with a subject and without one.
         ("image.tag", json!("v2"), "taken", "taken"),
-        ("image.tag", json!(""), "warned", "refused"),
-        ("image.tag", Value::Null, "warned", "refused"),
-        ("image.tag", json!("null"), "warned", "refused"),
-        ("newTag", json!("undefined"), "warned", "refused"),
-        ("imageTag", json!("None"), "warned", "refused"),
+        ("image.tag", json!(""), "refused", "refused"),
+        ("image.tag", Value::Null, "refused", "refused"),
+        ("image.tag", json!("null"), "refused", "refused"),
+        ("newTag", json!("undefined"), "refused", "refused"),
+        ("imageTag", json!("None"), "refused", "refused"),
         ("clusterIP", json!("None"), "taken", "taken"),
-        ("image.tag", json!(false), "warned", "refused"),
-        ("image.tag", json!({}), "warned", "refused"),
-        ("newTag", json!(["v1"]), "warned", "refused"),
-        ("imageTag", json!({ "name": "v1" }), "warned", "refused"),
+        ("image.tag", json!(false), "refused", "refused"),
+        ("image.tag", json!({}), "refused", "refused"),
+        ("newTag", json!(["v1"]), "refused", "refused"),
+        ("imageTag", json!({ "name": "v1" }), "refused", "refused"),
         ("image.tag", json!(142), "taken", "taken"),
         ("image.tag", json!(999_999), "taken", "taken"),
-        ("image.tag", json!(1_000_000), "warned", "warned"),
+        ("image.tag", json!(1_000_000), "refused", "refused"),
         ("image.tag", json!(1.9), "taken", "taken"),
-        ("chart.version", json!(2.0), "warned", "warned"),
+        ("chart.version", json!(2.0), "refused", "refused"),
         ("chart.version", json!("2.0"), "taken", "taken"),
         ("maxBytes", json!(1_000_000), "taken", "taken"),
         ("tag", json!(true), "taken", "taken"),
-        ("image.tag", json!("$CI_COMMIT_SHA"), "warned", "refused"),
-        ("image.tag", json!("{{ .Values.a | default \"a/b\" }}"), "warned", "refused"),
-        ("image.tag", json!("$(git describe)"), "warned", "refused"),
-        ("image.tag", json!("<path:secret/shop#tag>"), "warned", "refused"),
+        ("image.tag", json!("$CI_COMMIT_SHA"), "refused", "refused"),
+        ("image.tag", json!("{{ .Values.a | default \"a/b\" }}"), "refused", "refused"),
+        ("image.tag", json!("$(git describe)"), "refused", "refused"),
+        ("image.tag", json!("<path:secret/shop#tag>"), "refused", "refused"),
         ("image.tag", json!("ref+vault://shop/tag"), "taken", "taken"),
         ("image.tag", json!("feature/login"), "refused", "refused"),
         ("image.tag", json!("v2 replicas=3"), "refused", "refused"),
         ("image.tag", json!("v2\n"), "refused", "taken"),
         ("newTag", json!("reg.example.com/shop:v2"), "refused", "refused"),
         ("image_tag", json!("reg.example.com/shop:v2"), "taken", "taken"),
-        ("imageBuilder.tag", json!("Team Shop"), "warned", "refused"),
+        ("imageBuilder.tag", json!("Team Shop"), "refused", "refused"),
         ("tag", json!("feature/login"), "taken", "taken"),
         ("diskImage", json!("a.qcow2,format=qcow2"), "warned", "warned"),
         ("note", json!(""), "taken", "refused"),
+        ("image.digest", json!(""), "taken", "refused"),
+        ("version", json!(""), "refused", "refused"),
+        ("note", json!("built by $CI_JOB_ID"), "refused", "refused"),
     ];
 
     let mut items = Vec::new();
@@ -88,9 +91,9 @@ async fn a_body_with_a_subject_is_refused_only_for_what_can_never_be_a_tag() {
 async fn a_repeated_request_repeats_its_warning_without_the_value() {
     let world = World::new().await;
     let api = Api::of(&world);
-    let body = change(Some("shop"), "access/shop.yaml", "image.tag", &json!("hunter2-{{.Tag}}"));
-    let warning = "change.edits[0]: the value of image.tag has a template, which was not replaced; check its quotes; \
-        Muster takes it as it is; if you mean this value, send \"insist\": true";
+    let body = change(Some("shop"), "access/shop.yaml", "logTag", &json!("hunter2-{{.Tag}}"));
+    let warning = "change.edits[0]: the value of logTag has a template, which was not replaced; check its quotes; \
+        Muster rejects the request, unless the present value has this form too; if you mean this value, send \"insist\": true";
 
     for status in [201, 200] {
         let answer = api.post(ALICE, "k", &body).await;
@@ -99,17 +102,17 @@ async fn a_repeated_request_repeats_its_warning_without_the_value() {
 }
 
 #[test]
-fn a_tag_whose_digits_helm_changes_gets_a_warning_unless_it_is_a_text() {
-    let warnings = |value: &str| {
+fn a_tag_whose_digits_helm_changes_is_refused_unless_it_is_a_text() {
+    let mistakes = |value: &str| {
         let body = format!(r#"{{"action":"change","change":{{"edits":[{{"path":"a.yaml","at":["image","tag"],"set":{value}}}]}}}}"#);
-        model::request::Request::parse(body.as_bytes()).expect("a request").warnings
+        model::request::Request::parse(body.as_bytes()).err().unwrap_or_default()
     };
-    let warning =
-        "change.edits[0]: the value of image.tag is a number whose digits Helm changes, for example 1.10 to 1.1; put it in quotes";
+    let mistake = "change.edits[0]: the value of image.tag is a number whose digits Helm changes, for example 1.10 to 1.1; \
+        put it in quotes; to keep this value, send \"insist\": true";
 
     for number in ["1.10", "3.0", "12e3", "20270104"] {
-        assert_eq!(warnings(number), [warning], "{number}");
-        assert!(warnings(&format!("\"{number}\"")).is_empty(), "{number}");
+        assert_eq!(mistakes(number), [mistake], "{number}");
+        assert!(mistakes(&format!("\"{number}\"")).is_empty(), "{number}");
     }
 }
 

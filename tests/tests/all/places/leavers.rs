@@ -40,11 +40,11 @@ async fn reopen_after_ben_has_left(journey: &Journey) {
 }
 
 #[tokio::test]
-async fn a_second_offboard_also_stops_a_grant_from_after_the_first() {
+async fn a_round_rejects_a_grant_that_is_newer_than_the_lockout() {
     let journey = with_ann().await;
     offboard(&journey, "ben").await;
     let granted = journey.world.admitted(with_role("ben", "core", "reader")).await;
-    reopen_after_ben_has_left(&journey).await;
+    finish(&journey).await;
     assert!(end_of(&journey, &granted).await.starts_with("REJECTED offboarded"));
     assert_eq!(file(&journey, CORE), "reader: [ann]\n");
 }
@@ -71,13 +71,14 @@ async fn a_waiting_grant_is_rejected_if_its_login_is_linked_to_a_person_who_has_
 }
 
 #[tokio::test]
-async fn a_later_grant_of_an_operator_lands_and_doctor_names_the_access() {
+async fn doctor_names_the_access_of_a_person_who_is_locked_out() {
     let journey = with_ann().await;
     offboard(&journey, "ann").await;
     assert_eq!(warning(&journey).await, None, "the revoke is on its way");
     finish(&journey).await;
 
-    assert_eq!(ended(&journey, with_role("ann", "core", "reader")).await, "MERGED");
+    journey.forge.push_as("dora", "main", &[(CORE, Some("reader: [ann]\n"))], "Add Ann").await.expect("a commit");
+    assert_eq!(order(&journey, "adopt", json!({ "partition": "default", "take_back": ["ann"] })).await["outcome"], "done");
     assert_eq!(warning(&journey).await.as_deref(), Some("these persons are locked out, but have access: ann on core"));
     order(&journey, "unlock", json!({ "subject_id": "ann" })).await;
     assert_eq!(warning(&journey).await, None);

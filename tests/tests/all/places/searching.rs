@@ -77,20 +77,33 @@ async fn a_dry_run_finds_a_name_that_is_no_plain_entry() {
 }
 
 #[tokio::test]
-async fn links_and_files_without_their_plain_content_are_listed_as_not_searched() {
+async fn a_file_without_its_plain_content_keeps_an_offboard_incomplete_until_it_is_listed() {
     let files = [
         (CORE, "members: [ben]\n"),
         ("large.csv", "version https://git-lfs.github.com/spec/v1\noid sha256:00\nsize 9\n"),
         ("sops.yaml", "admin: ENC[AES256_GCM,data:AAAA,type:str]\n"),
+        ("users.age", "-----BEGIN AGE ENCRYPTED FILE-----\nAAAA\n"),
+        ("README.md", "An encrypted value begins with ENC[AES256_GCM,\n"),
     ];
     let journey = with_places(places(), &files).await;
     crate::scenarios::costly::obstructions::put(&journey, &[("120000", "linked.yaml")]);
-    let found = order(&journey, "offboard", json!({ "subject_id": "ann", "dry_run": true })).await;
-    let mut listed = texts(&found["not_searched"]);
+    let offboard = async || order(&journey, "offboard", json!({ "subject_id": "ann", "dry_run": true })).await;
+
+    let found = offboard().await;
+    let mut listed = texts(&found["unreadable"]);
     listed.sort_unstable();
-    let expected = ["large.csv: its content is in Git LFS", "linked.yaml: it is a symbolic link", "sops.yaml: it is encrypted with sops"];
-    assert_eq!(listed, expected, "{found}");
-    assert_eq!([&found["unexplained"], &found["unreadable"]], [&json!([]); 2], "{found}");
+    let expected = [
+        "large.csv: its content is in Git LFS",
+        "linked.yaml: it is a symbolic link",
+        "sops.yaml: it is encrypted with sops",
+        "users.age: it is encrypted with age",
+    ];
+    assert_eq!(listed, expected.map(|cause| format!("{cause}, so Muster cannot search it")), "{found}");
+    assert_eq!(found["complete"], false);
+
+    let no_access = ["large.csv", "linked.yaml", "sops.yaml", "users.age"];
+    order(&journey, "set_partition", json!({ "partition": "default", "no_access": no_access })).await;
+    assert_eq!(offboard().await["complete"], true);
 }
 
 #[tokio::test]

@@ -128,7 +128,6 @@ impl Pass<'_> {
             let part = search.part(&self.cursor.path).await?;
             part.mentions.into_iter().for_each(|mention| report.mentions.add(key, mention));
             report.unreadable.add(key, &part.unsearched);
-            report.not_searched.extend(part.opaque.iter().map(|sentence| format!("partition {key}: {sentence}")));
             report.has_progressed = true;
             let Some(path) = part.last else { return Ok(Progress::Finished) };
             self.cursor = Cursor { commit: Some(commit.clone()), path };

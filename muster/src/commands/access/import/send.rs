@@ -157,11 +157,7 @@ fn judge(row: &mut Row, after: &str, result: &RowAnswer) -> Next {
             }
             row.result = if request.duplicate { Outcome::UnderWay } else { Outcome::Requested };
             row.operation_id = Some(request.operation_id.clone());
-            if request.subject_is_offboarded {
-                row.message = Some("the person was offboarded, but gets this access".to_owned());
-            } else {
-                row.message = request.target_is_new.then(|| "the target is new: check its spelling".to_owned());
-            }
+            row.message = request.target_is_new.then(|| "the target is new: check its spelling".to_owned());
         }
         Some(Admitted::Proposal(proposal)) => {
             row.proposal_id = Some(proposal.proposal_id.clone());

@@ -16,8 +16,6 @@ pub fn show(found: &Offboarded, subject: &str, screen: &Screen) {
     let (open, harmless): (Vec<&Mention>, Vec<&Mention>) = found.mentions.iter().partition(|one| unexplained.contains(&one.location()));
 
     short_section("These mentions give no access, and can stay:", harmless.into_iter().map(line).collect(), screen);
-    let not_searched = found.not_searched.iter().map(|one| without_default(one)).collect();
-    short_section("Muster cannot search the content of these files, so check them yourself:", not_searched, screen);
 
     // A long answer has some mentions only as their location, or as a number.
     let listed: BTreeSet<String> = open.iter().map(|one| one.location()).collect();

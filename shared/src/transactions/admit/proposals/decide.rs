@@ -164,12 +164,14 @@ impl Guarded for Decide {
 }
 
 impl Decide {
-    /// The parties whose lock-outs refuse this decision. An operator may have asked for a subject who is locked out.
+    /// The parties whose lock-outs refuse this decision.
     fn parties(&self, State { heading, proposal, content, .. }: &State) -> Vec<Party> {
         let mut parties = Party::of_caller(&self.actor, Some(&self.person));
         if self.verdict == OwnerVerdict::Approve {
             parties.extend(Party::of_caller(&heading.principal, proposal.requester.as_ref()));
-            parties.extend((!content.is_operator).then(|| Party::named(heading.subject_id.as_str())));
+            if crate::transactions::admit::lockouts::counts_subject(content.request.action, content.is_operator) {
+                parties.push(Party::named(heading.subject_id.as_str()));
+            }
         }
         parties
     }

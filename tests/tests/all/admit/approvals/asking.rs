@@ -338,3 +338,44 @@ async fn a_process_that_has_met_rules_finds_the_key_of_a_proposal() {
         assert_eq!(admit_one(&store, member, Terms::default()).await.expect("an outcome").name(), expected);
     }
 }
+
+/// Ann is a permanent admin, and a reader for four hours.
+async fn with_temporary_role() -> World {
+    let world = with_rules().await;
+    world.admitted(with_role(ANN, "db", "admin")).await;
+    merge(&world).await;
+    world.admitted(Request { is_temporary: true, ..role(ANN, "reader", 4) }).await;
+    merge(&world).await;
+    world
+}
+
+async fn stored_grant(world: &World, operation: &OperationId) -> model::request::GrantChange {
+    let stored: String = world.scalar("SELECT content FROM operation_content WHERE operation_id = ?", (operation,)).await;
+    serde_json::from_str(&stored).expect("a change")
+}
+
+#[tokio::test]
+async fn an_extension_of_a_temporary_role_keeps_the_role_that_returns() {
+    // The role and the hours of the second grant, and whether the permanent role returns after it.
+    for (second_role, hours, returns) in [("reader", 8, true), ("reader", 1, false), ("guest", 8, false)] {
+        let world = with_temporary_role().await;
+
+        let second = world.admitted(role(ANN, second_role, hours)).await;
+
+        let stored = stored_grant(&world, &second).await;
+        let end = world.scalar("SELECT CURRENT_TIMESTAMP(6) + INTERVAL ? HOUR", (hours,)).await;
+        let after = stored.after(end).map(|state| (state.expires_at, json!(state.granted).to_string().contains("admin")));
+        assert_eq!(after, returns.then_some((None, true)), "{second_role} for {hours} h");
+    }
+}
+
+#[tokio::test]
+async fn the_approver_of_an_extension_sees_the_role_that_returns() {
+    let world = with_temporary_role().await;
+
+    let proposal = world.proposed(&person(CY), role(ANN, "reader", 8)).await;
+
+    assert_eq!(world.count("proposal WHERE content LIKE '%temporary one returns, with the role%admin%'").await, 1);
+    let extension = approved(&world, &proposal, BOB).await;
+    assert!(stored_grant(&world, &extension).await.is_temporary);
+}

@@ -20,7 +20,7 @@ fn creating(tag: &str) -> Request {
 }
 
 #[tokio::test]
-async fn a_job_is_told_the_new_path_and_cannot_create_the_old_file_past_a_hold() {
+async fn a_job_is_told_the_new_path_and_cannot_create_the_old_file() {
     let journey = shop().await;
     let operation = landed(&journey, hold(&[("tag", "v41")])).await;
     move_file(&journey, SHOP, "access/between.yaml", "v41").await;
@@ -34,8 +34,8 @@ async fn a_job_is_told_the_new_path_and_cannot_create_the_old_file_past_a_hold()
     assert_eq!(get(&journey.world, "/values/history", &format!("path={SHOP}")).await["moved_to"], STORE);
 
     journey.world.run(&ReleaseHold { operation, actor: principal(OPERATOR), reason: None }).await;
-    landed(&journey, creating("v44")).await;
-    assert_eq!([file(&journey, SHOP), file(&journey, STORE)], ["tag: v44\n".to_owned(), text("v41", "one")]);
+    assert_ends(&journey, &sent(&journey, creating("v44")).await, &format!("REJECTED edit_refused: {moved}")).await;
+    assert_eq!((journey.file_on_main(SHOP), file(&journey, STORE)), (None, text("v41", "one")));
 }
 
 #[tokio::test]
