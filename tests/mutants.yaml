@@ -931,19 +931,20 @@
   replacement: "FALSE"
   killers: [places::expiring::an_expiry_leaves_the_permanent_entry_of_a_login_that_was_linked_meanwhile]
 
-- id: S-leaver-renewed
-  what: "a second lock-out also stops the grants from after the first"
-  statement: set_lockout.renew
-  text: "locked_at = CURRENT_TIMESTAMP(6)"
-  replacement: "locked_at = locked_at"
-  killers: [places::leavers::a_second_offboard_also_stops_a_grant_from_after_the_first]
+- id: S-leaver-grant
+  what: "a round refuses a grant for a person who is locked out"
+  statement: standing.read_locked
+  text: "lockout.person = COALESCE"
+  replacement: "FALSE AND lockout.person = COALESCE"
+  killers: [places::leavers::reopen_gives_no_access_to_a_person_who_has_left_since, places::leavers::a_round_rejects_a_grant_that_is_newer_than_the_lockout]
 
-- id: S-leaver-older-grant
-  what: "a round refuses a grant that is older than the lock-out of its person"
-  statement: leavers.list_older_grants
-  text: "request.created_at < lockout.locked_at"
-  replacement: "FALSE"
-  killers: [places::leavers::reopen_gives_no_access_to_a_person_who_has_left_since]
+- id: R-leaver-operator
+  what: "an operator cannot ask for a grant for a person who is locked out"
+  file: shared/src/transactions/admit/lockouts.rs
+  within: "Action::Grant => true"
+  text: "true"
+  replacement: "!is_operator"
+  killers: [access::lockouts::nobody_can_ask_for_the_person_until_unlock, access::lockouts::after_a_lockout_others_can_revoke_but_cannot_approve_the_grant_of_an_operator]
 
 - id: S-hand-purge
   what: "the grant of a removed entry stays until it cannot come back"
@@ -2482,17 +2483,23 @@
 - id: R-kept-return
   what: "a new role keeps the return of the earlier one"
   file: shared/src/transactions/admit/kept.rs
-  text: "keeps_return(request, access)"
+  text: "keeps_return(request, access, partition, state.now)"
   replacement: "false"
   killers: [scenarios::stale_reads::costly::expiry::the_permanent_role_returns_although_a_new_role_is_in_a_batch_at_the_end, admit::approvals::asking::an_earlier_role_returns_after_a_new_one_only_if_the_approver_has_seen_that]
 
-- id: R-kept-return-unnamed-end
-  what: "a grant that names its end keeps no return"
+- id: R-kept-return-other-role
+  what: "a grant that names its end and another role keeps no return"
   file: shared/src/transactions/admit/kept.rs
-  within: "request.keeps_end() && access.expires_at"
-  text: "request.keeps_end()"
+  text: "has_same_role(request, access, partition)"
   replacement: "true"
   killers: [admit::approvals::asking::an_earlier_role_returns_after_a_new_one_only_if_the_approver_has_seen_that]
+
+- id: R-kept-return-extension
+  what: "an extension of a temporary role keeps its return"
+  file: shared/src/transactions/admit/kept.rs
+  text: "access.granted.after(end).is_some()"
+  replacement: "false"
+  killers: [admit::approvals::asking::an_extension_of_a_temporary_role_keeps_the_role_that_returns]
 
 - id: R-kept-return-shown
   what: "an approver sees which role returns"
