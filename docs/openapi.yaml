@@ -1041,7 +1041,8 @@ paths:
                 required_checks:
                   description: >-
                     For `set_partition`: the checks that must pass besides those that the forge requires. An empty list allows a merge
-                    without any check. With null, the forge must require one. GitLab takes no names.
+                    while no check appears. With null, the forge must require one. A red check stops a merge, unless the list is
+                    `["!*"]`. GitLab takes no names.
                   type: [array, "null"]
                   maxItems: 50
                   items: { type: string, minLength: 1, maxLength: 255 }
@@ -1657,7 +1658,7 @@ components:
           description: Only for the action `change`. It lands also if a commit that Muster did not make has changed its place, and over a change that followed an earlier run with the same `sequence`.
         partition:
           type: [string, "null"]
-          description: Only for a change without a target. It stands for the target `default-in:PARTITION`, which `GET /repositories` names for each further branch.
+          description: Only for a change without a target. It stands for the target `default-in:PARTITION`, which `GET /repositories` names for each further branch. If several repositories take the files of a change, it needs this member or `target_key`. The target `default` selects the first repository.
         wait_in_turn:
           type: [boolean, "null"]
           description: Only for the action `change`. Muster admits it although a later change of its places has not landed yet. It lands only if that change does not.

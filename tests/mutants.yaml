@@ -5290,6 +5290,20 @@
   replacement: ""
   killers: [contract::github::an_objection_stops_the_merge_and_why_names_the_reviewer]
 
+- id: S-objectors-of-active-batch
+  what: "the objectors of an ended batch stay"
+  statement: note_look.set_objectors_of_active_batch
+  text: " AND status IN (1, 4)"
+  replacement: ""
+  killers: [contract::github::an_objection_outlives_a_withdrawal_and_a_requeue]
+
+- id: S-objection-of-earlier-batch
+  what: "an objection holds the later batches of the same requests"
+  statement: batch.list_earlier_objectors
+  text: "earlier.objectors IS NOT NULL"
+  replacement: "FALSE"
+  killers: [contract::github::an_objection_outlives_a_withdrawal_and_a_requeue]
+
 - id: S-look-taken-once
   what: "one process gets a due look"
   statement: note_look.take_due_look_at_active_batch
