@@ -1,8 +1,10 @@
 //! Reads values with their YAML aliases replaced. A few aliases that repeat one another can stand for billions of values, so this has limits.
 
+use std::collections::BTreeSet;
+
 use serde_json::{Map, Value};
 
-use crate::tree::{Id, Kind, Tree};
+use crate::tree::{Id, Kind, Node, Shape, Tree};
 use crate::values::value_of;
 use crate::{Cause, Format, MAX_ENTRIES, MAX_FILE_BYTES, rounded, syntax};
 
@@ -21,6 +23,16 @@ pub fn settings(text: &str, format: Format) -> Result<Value, Cause> {
     within_limits(&tree, &tree.documents)?;
     let value = if let [root] = tree.documents[..] { merged(&tree, root) } else { Err("it has more than one document".to_owned()) };
     value.map_err(|reason| Cause::Unreadable { format, reason })
+}
+
+/// The texts that a YAML file writes without quotes. YAML joins the words and the lines of such a text.
+pub fn unquoted(yaml: &str) -> BTreeSet<String> {
+    let Ok(tree) = syntax::read(Format::Yaml, yaml) else { return BTreeSet::new() };
+    let text = |node: Node| match (node.kind, node.place?.shape) {
+        (Kind::Text(text), Shape::Plain | Shape::BlockText) => Some(text),
+        _ => None,
+    };
+    tree.nodes.into_iter().filter_map(text).collect()
 }
 
 /// The value of one node. The rest of its file may exceed the limits.

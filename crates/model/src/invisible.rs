@@ -29,7 +29,7 @@ pub fn check_edit(edit: &Edit) -> Result<(), String> {
 }
 
 /// Emoji and scripts such as Persian need joiners, marks and selectors. A word of ASCII needs none.
-fn needless_in(word: &str) -> Option<char> {
+pub(crate) fn needless_in(word: &str) -> Option<char> {
     let has_other_script = word.chars().any(|c| !c.is_ascii() && !is_invisible(c));
     let is_spelling = |c: char| matches!(c, '\u{61c}' | '\u{200c}'..='\u{200f}' | '\u{fe00}'..='\u{fe0f}' | '\u{e0020}'..='\u{e01ef}');
     word.chars().find(|c| is_invisible(*c) && !(has_other_script && is_spelling(*c)))

@@ -27,4 +27,5 @@ pub mod rows;
 pub mod rules;
 pub mod secrets;
 pub mod settings;
+pub mod slips;
 pub mod state;

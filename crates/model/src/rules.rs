@@ -5,6 +5,8 @@ mod gitea;
 mod groups;
 mod identity;
 mod judge;
+mod keys;
+mod missed_files;
 mod parse;
 mod pattern;
 mod persons;
@@ -16,7 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use crate::ids::{SubjectId, TargetKey};
+use crate::ids::{Principal, SubjectId, TargetKey};
 use crate::moment::Span;
 use crate::no_target::{NO_TARGET, is_no_target};
 use crate::state::Action;
@@ -26,6 +28,8 @@ pub use groups::{Group, are_enough, group_name};
 pub use groups::{group_key, member_of};
 pub use identity::{Callers, Identity, Kind};
 pub use judge::{JudgedRequest, Mismatch};
+pub use keys::KeyPattern;
+pub use missed_files::{folders_to_compare, missed_files};
 pub use pattern::Pattern;
 pub use persons::{Persons, UNLINKED};
 pub use unmet::{Reach, unmet};
@@ -48,7 +52,7 @@ pub struct Rules {
     pub rules: Vec<Rule>,
 }
 
-/// A member that is left out allows the least, except `longest`.
+/// A member that is left out allows the least, except `keys` and `longest`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Rule {
@@ -69,6 +73,9 @@ pub struct Rule {
     /// The files among `paths` that the rule does not allow.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub except: Vec<Pattern>,
+    /// The keys whose single values a request may set or remove. Without any, it may write everything in its files.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub keys: Vec<KeyPattern>,
     /// The targets that a grant may add through `requires` of a place.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub requires: Vec<Pattern>,
@@ -147,6 +154,18 @@ impl Rule {
     fn has_approver(&self, identity: &Identity) -> bool {
         self.approvers.iter().any(|approver| identity.is(approver.as_str()))
             || self.approver_groups.iter().any(|group| identity.is_in(group))
+    }
+
+    /// Whether Muster knows who asks, so that the requester cannot approve. That is a person, or a program with its own name in `callers`.
+    /// An approver can be behind a caller that only `operators` or a group lets in.
+    pub fn knows_requester(&self, identity: &Identity) -> bool {
+        identity.person.is_some() || self.callers.iter().any(|callers| callers.is_program() && callers.include(identity, || false))
+    }
+
+    /// As [`Self::knows_requester`], for a proposal, which does not keep the claims of its sender.
+    pub fn knows_sender(&self, principal: &Principal, requester: Option<&SubjectId>) -> bool {
+        let sender = Identity { kind: Kind::Token, person: requester.cloned(), ..Identity::named(principal.clone()) };
+        self.knows_requester(&sender) || self.callers.iter().any(|callers| matches!(callers, Callers::Claims(_)))
     }
 
     pub fn has_approvers(&self) -> bool {

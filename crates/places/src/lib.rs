@@ -149,6 +149,11 @@ impl Places {
         self.places().map(|place| place.pattern.clone()).collect()
     }
 
+    /// As [`Self::patterns`], with the paths of records and of lists of leavers.
+    pub fn all_patterns(&self) -> Vec<String> {
+        self.all.iter().map(|place| place.pattern.clone()).collect()
+    }
+
     /// For each place, and each record or list of leavers with a path: the start of the path before the first capture or wildcard.
     pub fn fixed_starts(&self) -> Vec<String> {
         self.all.iter().filter(|place| place.has_own_path).map(|place| place.path.fixed_start().to_owned()).collect()

@@ -5,7 +5,7 @@ use places::Places;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::paths;
+use crate::{paths, slips};
 
 const SUBJECT: &str = "{subject_id}";
 const TARGET: &str = "{target_key}";
@@ -49,7 +49,7 @@ struct EntryTemplate {
 
 impl EntryTemplate {
     fn problems(&self) -> Vec<String> {
-        let mut problems = Vec::new();
+        let mut problems = slips::in_places(&json!(self));
         let text = json!([self.path, self.at, self.value]).to_string();
         for (mark, who) in [(SUBJECT, "people"), (TARGET, "targets")] {
             if !text.contains(mark) {
@@ -83,6 +83,15 @@ impl Form {
 impl Listing {
     /// The error lists all problems, one sentence each.
     pub fn of_places(written: Value) -> Result<Self, Vec<String>> {
+        let slips = slips::in_places(&written);
+        if !slips.is_empty() {
+            return Err(slips);
+        }
+        Self::of_stored_places(written)
+    }
+
+    /// Stored places stay in force, also with a slip. `doctor` names it.
+    fn of_stored_places(written: Value) -> Result<Self, Vec<String>> {
         Ok(Self { form: Form::Places, places: Places::parse(&written)?, written })
     }
 
@@ -102,7 +111,7 @@ impl Listing {
     pub(super) fn stored(column: &str) -> Result<Self, String> {
         let mut stored: Value = serde_json::from_str(column).map_err(|why| why.to_string())?;
         let listing = if stored["path"] == PLACES_MARKER {
-            Self::of_places(stored["value"].take())
+            Self::of_stored_places(stored["value"].take())
         } else {
             Places::of_entry_template(&stored).map(|places| Self { form: Form::EntryTemplate, written: stored, places })
         };
@@ -165,6 +174,25 @@ mod tests {
             let problems = problems(written);
             assert!(problems.iter().any(|problem| problem.contains(said)), "{said}: {problems:?}");
         }
+    }
+
+    #[test]
+    fn a_slip_in_a_place_is_refused_unless_it_is_stored() {
+        for (member, value, cause) in [
+            ("entry", json!("“{subject_id}”"), "typographic quotes"),
+            ("entry", json!({ "name": "{subject_id}", "role": "‘{role}’" }), "typographic quotes"),
+            ("except", json!(["payroll - vault"]), "two joined lines"),
+            ("not_persons", json!("\u{200b}@*"), "U+200B"),
+        ] {
+            let mut place = json!({ "path": "teams/{target_key}.yaml", "at": ["members"] });
+            place[member] = value;
+            let problems = Listing::of_places(json!([place])).unwrap_err();
+            assert!(problems.len() == 1 && problems[0].contains(cause), "{problems:?}");
+            assert!(Listing::stored(&json!({ "path": PLACES_MARKER, "value": [place] }).to_string()).is_ok());
+        }
+        let template = json!({ "path": "teams/{target_key}.yaml", "value": "“{subject_id}”" });
+        assert!(Listing::of_entry_template(template).unwrap_err()[0].contains("typographic quotes"));
+        assert!(Listing::of_places(json!([{ "path": "équipes/{target_key}.txt", "entry": "{subject_id} - l’équipe" }])).is_ok());
     }
 
     #[test]

@@ -93,6 +93,15 @@ pub enum Callers {
 }
 
 impl Callers {
+    /// Whether it names a program. `caller:*` names nobody.
+    pub(super) fn is_program(&self) -> bool {
+        match self {
+            Self::Token(_) | Self::Claims(_) => true,
+            Self::Caller(pattern) => pattern.as_str().chars().any(|c| c != '*'),
+            Self::Everyone | Self::Operators | Self::Owners | Self::Person(_) | Self::Group(_) => false,
+        }
+    }
+
     pub fn include(&self, identity: &Identity, is_owner: impl Fn() -> bool) -> bool {
         match self {
             Self::Everyone => identity.person.is_some(),

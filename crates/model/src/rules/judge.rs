@@ -6,7 +6,7 @@ use std::fmt::Display;
 use serde_json::{Map, Value};
 
 use super::identity::text_of;
-use super::{Callers, Identity, Kind, Pattern, Persons, Rule, Rules, SELF, UNLINKED};
+use super::{Callers, Identity, Pattern, Persons, Rule, Rules, SELF, UNLINKED};
 use crate::ids::SubjectId;
 use crate::moment::Moment;
 use crate::request::Request;
@@ -122,13 +122,16 @@ impl Rules {
         open.retain(|rule| rule.wrong_urgency(request).is_none());
         let writes = request.change.as_ref()?.writes();
         let mut first_files = BTreeMap::new();
-        for path in writes.files.iter().map(|file| &file.path).chain(writes.edits.iter().map(|file| &file.path)) {
+        let mut seen = BTreeSet::new();
+        let paths = writes.files.iter().map(|file| &file.path).chain(writes.edits.iter().map(|file| &file.path));
+        for path in paths.filter(|path| seen.insert(*path)) {
             // The subject of a change of one file usually begins with its path.
             let has_subject = |rule: &Rule| {
                 rule.has_subject(identity.person.as_ref(), &request.subject, asked.persons)
                     || Pattern::any_name(&rule.subjects, &format!("{path}:"))
             };
-            let rule = open.iter().find(|rule| rule.has_path(path) && has_subject(rule))?;
+            let has_keys = |rule: &Rule| rule.wrong_keys(request, |file| file == path.as_str()).is_none();
+            let rule = open.iter().find(|rule| rule.has_path(path) && has_subject(rule) && has_keys(rule))?;
             first_files.entry(rule.name.as_str()).or_insert(path);
         }
         if first_files.len() < 2 {
@@ -167,7 +170,7 @@ impl Rule {
                 |subject: &Pattern| if subject.as_str() == SELF { "the caller's own access".to_owned() } else { subject.to_string() };
             return Some(Mismatch::Subject(format!("is only for {}", listed(self.subjects.iter().map(whom)))));
         }
-        let mut why = self.wrong_urgency(request).or_else(|| self.wrong_paths(request));
+        let mut why = self.wrong_urgency(request).or_else(|| self.wrong_paths(request)).or_else(|| self.wrong_keys(request, |_| true));
         if why.is_none() && request.action == Action::Grant {
             why = self.wrong_attributes(&request.attributes).or_else(|| self.wrong_end(asked));
         }
@@ -186,7 +189,7 @@ impl Rule {
     }
 
     fn exception_for(&self, path: &str) -> Option<&Pattern> {
-        self.except.iter().find(|pattern| pattern.matches_path(path))
+        self.except.iter().find(|pattern| pattern.covers_path(path))
     }
 
     fn wrong_urgency(&self, request: &Request) -> Option<String> {
@@ -247,11 +250,12 @@ impl Rule {
         if request.action == Action::Revoke || self.needed() == 0 {
             return Ok(self);
         }
-        // A program of the company signs in without a person, too. A rule names it by its principal or its claims.
-        let names_program =
-            |callers: &Callers| matches!(callers, Callers::Caller(_) | Callers::Claims(_)) && callers.include(identity, || false);
-        if identity.kind == Kind::SignedIn && identity.person.is_none() && !self.callers.iter().any(names_program) {
-            return Err(format!("the rule {} needs approval by another person, but your token names no person", self.name));
+        if !self.knows_requester(identity) {
+            return Err(format!(
+                "the rule {} needs approval by another person, but your token names no person; sign in with `muster login`, or give a \
+                 program its own name in the callers of that rule, such as token:portal",
+                self.name
+            ));
         }
         let possible = self.approvers_of(identity.name(), &request.subject, asked.persons).len();
         if possible >= usize::from(self.needed()) || !self.approver_groups.is_empty() {
@@ -278,6 +282,6 @@ fn is_among(value: &Value, allowed: &[Pattern]) -> bool {
     }
 }
 
-fn listed(items: impl IntoIterator<Item = impl Display>) -> String {
+pub(super) fn listed(items: impl IntoIterator<Item = impl Display>) -> String {
     items.into_iter().map(|item| item.to_string()).collect::<Vec<_>>().join(", ")
 }

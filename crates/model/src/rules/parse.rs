@@ -2,6 +2,7 @@
 
 mod members;
 mod mention;
+mod slips;
 #[cfg(test)]
 mod tests;
 
@@ -10,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::{Map, Value};
 
 use super::groups::PREFIX;
-use super::{Callers, Group, Pattern, Rule, Rules, SELF, distinct, only_self};
+use super::{Callers, Group, KeyPattern, Pattern, Rule, Rules, SELF, distinct, only_self};
 use crate::ids::SubjectId;
 use crate::moment::Span;
 use crate::no_target::NO_TARGET;
@@ -36,15 +37,18 @@ impl Rules {
         };
         // Such keys only hold anchors.
         top.retain(|name, _| !name.starts_with("x-") && !name.starts_with('.'));
+        let unquoted = edits::unquoted(yaml);
+        let in_readers = slips::find(&top, &unquoted);
         let mut file = Members::new(top);
         let readers = file.optional("readers", |value| list(value, reader)).unwrap_or_default();
         let written = file.required("rules", |value| list(value, |rule| Ok(rule.clone()))).unwrap_or_default();
+        file.add_unless_wrong(in_readers);
         let mut problems = file.problems();
         let mut rules = Vec::new();
         let mut names = BTreeSet::new();
         for (at, written) in written.into_iter().enumerate() {
             let name = written.get("name").and_then(|name| rule_name(name).ok());
-            let (rule, mut own) = rule(written);
+            let (rule, mut own) = rule(written, &unquoted);
             if name.as_ref().is_some_and(|name| !names.insert(name.to_lowercase())) {
                 own.push("an earlier rule has the same name".to_owned());
             }
@@ -52,6 +56,7 @@ impl Rules {
             problems.extend(own.iter().map(|problem| format!("rule {label}: {problem}")));
             rules.extend(rule);
         }
+        problems.extend(slips::evaded_approvals(&rules));
         let rules = Self { readers, rules };
         if serde_json::to_string(&rules).is_ok_and(|stored| stored.len() > EXPANDED_BYTES_MAX) {
             problems.push(format!("with their aliases replaced, the rules have more than {EXPANDED_BYTES_MAX} bytes"));
@@ -78,11 +83,12 @@ fn read(yaml: &str) -> Read<Value> {
 }
 
 /// The rule is complete only if there is no problem.
-fn rule(written: Value) -> (Option<Rule>, Vec<String>) {
+fn rule(written: Value, unquoted: &BTreeSet<String>) -> (Option<Rule>, Vec<String>) {
     let Value::Object(written) = written else {
         return (None, vec![format!("{written} is not a rule; write the keys name, actions, targets and callers")]);
     };
     let is_short = is_short_form(&written);
+    let slips = slips::find(&written, unquoted);
     let mut members = Members::new(written);
     let name = members.required("name", rule_name).unwrap_or_default();
     let actions = |value: &Value| list(value, action);
@@ -104,6 +110,7 @@ fn rule(written: Value) -> (Option<Rule>, Vec<String>) {
         attributes: members.optional("attributes", attributes).unwrap_or_default(),
         paths: members.optional("paths", |value| list(value, path)).unwrap_or_default(),
         except: members.optional("except", |value| list(value, path)).unwrap_or_default(),
+        keys: members.optional("keys", |value| list(value, key)).unwrap_or_default(),
         requires: members.optional("requires", patterns).unwrap_or_default(),
         longest: members.optional("longest", span),
         needs_reason: members.optional("needs_reason", flag).unwrap_or_default(),
@@ -116,6 +123,7 @@ fn rule(written: Value) -> (Option<Rule>, Vec<String>) {
         hold: members.optional("hold", flag).unwrap_or_default(),
         mention: members.optional("mention", |value| list(value, mention::read)).unwrap_or_default(),
     };
+    members.add_unless_wrong(slips);
     let groups: BTreeSet<SubjectId> = rule.approvers.iter().filter(|name| name.as_str().starts_with(PREFIX)).cloned().collect();
     rule.approvers.retain(|name| !groups.contains(name));
     rule.approver_groups = groups.into_iter().map(Group).collect();
@@ -146,6 +154,7 @@ fn conflicts(rule: &Rule) -> Vec<(&'static str, String)> {
         "the action change needs paths: the files that it may write",
     );
     check(!rule.except.is_empty() && rule.paths.is_empty(), "paths", "except needs paths: it takes files out of them");
+    check(!rule.keys.is_empty() && rule.paths.is_empty(), "paths", "keys needs paths: the files that have these keys");
     check(rule.hold && !rule.actions.contains(&Action::Change), "actions", "hold needs the action change");
     if rule.break_glass {
         let is_listed =
@@ -205,12 +214,20 @@ fn subject(value: &Value) -> Read<Pattern> {
 /// A path starts at the root of the repository. A slash at its end means all files below the folder.
 fn path(value: &Value) -> Read<Pattern> {
     let written = text(value)?;
+    if written.starts_with('!') {
+        return wrong(format!("{written:?} takes no file out, because ! has no meaning; list the file in except"));
+    }
     let path = if written.ends_with('/') { format!("{written}**") } else { written.to_owned() };
     let path = path.trim_start_matches("./").trim_start_matches('/');
     if path.contains('\\') || path.split('/').any(|part| matches!(part, "" | "." | "..")) {
         return wrong(format!("{written:?} matches no file; write a path such as apps/shop/**"));
     }
     Ok(Pattern::new(path))
+}
+
+fn key(value: &Value) -> Read<KeyPattern> {
+    let written = text(value)?;
+    KeyPattern::parse(written).map_err(|why| vec![format!("{written:?} is no key: {why}")])
 }
 
 fn attributes(value: &Value) -> Read<BTreeMap<String, Vec<Pattern>>> {

@@ -5,6 +5,8 @@ use std::fmt;
 use edits::folded;
 use serde::{Deserialize, Serialize};
 
+use crate::paths::folders_above;
+
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Pattern(String);
@@ -36,6 +38,11 @@ impl Pattern {
     /// `*` is any part of a name, and `**` any folders. Letter case counts.
     pub fn matches_path(&self, path: &str) -> bool {
         matches_parts(&self.0.split('/').collect::<Vec<_>>(), &path.split('/').collect::<Vec<_>>())
+    }
+
+    /// Whether it matches the file, or a folder above it.
+    pub fn covers_path(&self, path: &str) -> bool {
+        self.matches_path(path) || folders_above(path).any(|folder| self.matches_path(folder))
     }
 
     /// Whether it can match a file below this folder, which is empty or ends with `/`.

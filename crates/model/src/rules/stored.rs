@@ -78,12 +78,12 @@ mod tests {
     fn exceptions_are_read_in_both_stored_forms() {
         let file = "rules:
           - {name: dev, callers: everyone, paths: dev/}
-          - {name: prod, callers: everyone, paths: [prod/, '!odd'], except: prod/pay/, approvers: bob}
+          - {name: prod, callers: everyone, paths: [prod/, odd], except: prod/pay/, approvers: bob}
           - {name: rest, callers: everyone, paths: '**'}";
         let rules = Rules::parse(file).expect("valid");
         let mut released = serde_json::json!(rules);
         released["rules"][1].as_object_mut().expect("a rule").remove("except");
-        released["rules"][1]["paths"] = ["/needs a newer Muster:/prod/**", "/needs a newer Muster:/!odd", "/except:/prod/pay/**"].into();
+        released["rules"][1]["paths"] = ["/needs a newer Muster:/prod/**", "/needs a newer Muster:/odd", "/except:/prod/pay/**"].into();
         released["rules"][2]["paths"] = ["/needs a newer Muster:/**"].into();
 
         for stored in [released, serde_json::json!(rules)] {

@@ -161,6 +161,7 @@ fn covers(wide: &Rule, narrow: &Rule, action: Action) -> bool {
         && each(&wide.subjects, &narrow.subjects, subject)
         && each(&wide.paths, &narrow.paths, path)
         && each(&narrow.except, &wide.except, path)
+        && (wide.keys.is_empty() || !narrow.keys.is_empty() && each(&wide.keys, &narrow.keys, PartialEq::eq))
         && !refuses_own_change
         && (action != Action::Grant || covers_grants(wide, narrow))
 }
@@ -216,6 +217,8 @@ mod tests {
             ("longest: 8h", "longest: 1h"),
             ("", "longest: 1h"),
             ("paths: 'apps/**'", "paths: 'apps/*'"),
+            ("paths: apps/", "paths: apps/, keys: tag"),
+            ("paths: apps/, keys: [tag, digest]", "paths: apps/, keys: tag"),
         ] {
             assert_eq!(
                 of(wide, narrow),

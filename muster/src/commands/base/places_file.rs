@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use model::slips::{LISTS_OF_PLACE, Slip, sentences};
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -29,14 +30,20 @@ impl PlacesFile {
         let text = input::unicode(path).map_err(|why| wrong(path, &why))?;
         let file =
             edits::settings(&text, edits::Format::Yaml).map_err(|why| wrong(path, &format!("this is neither YAML nor JSON: {why}")))?;
-        match Option::<Written>::deserialize(file) {
-            Ok(None) => Ok(Self::default()),
-            Ok(Some(Written::List(places))) => Ok(Self { places, no_access: Vec::new() }),
+        let file = match Option::<Written>::deserialize(file) {
+            Ok(None) => Self::default(),
+            Ok(Some(Written::List(places))) => Self { places, no_access: Vec::new() },
             Ok(Some(Written::BelowKeys { places, no_access })) => {
-                Ok(Self { places: places.unwrap_or_default(), no_access: no_access.unwrap_or_default() })
+                Self { places: places.unwrap_or_default(), no_access: no_access.unwrap_or_default() }
             }
-            Err(_) => Err(wrong(path, "the file has no list of places below `places`, or no list of paths below `no_access`")),
-        }
+            Err(_) => return Err(wrong(path, "the file has no list of places below `places`, or no list of paths below `no_access`")),
+        };
+
+        // The server refuses the other slips, but it does not see the quotes.
+        let unquoted = edits::unquoted(&text);
+        let lists = file.places.iter().flat_map(|place| LISTS_OF_PLACE.map(|name| &place[name]));
+        let slips: Vec<String> = lists.flat_map(|list| sentences(list, &|text| Slip::in_yaml(text, &unquoted))).collect();
+        if slips.is_empty() { Ok(file) } else { Err(wrong(path, &slips.join("; "))) }
     }
 
     /// Reads the file of `--places`, which must not be empty.

@@ -2,14 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use edits::{Action, Step};
+use edits::{Action, Step, read_key};
+use serde_json::Value;
 use serde_json::value::RawValue;
-use serde_json::{Map, Value};
 
 const ADD: &str = "[+]";
 const REMOVE: &str = "[-]";
 const FORM: &str = "write KEY=TEXT, or KEY:=JSON";
-const POSITION: &str = "a list item is selected by its content, such as [name=shop], and not by its position, which changes with the list";
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Assignment {
@@ -20,7 +19,7 @@ pub struct Assignment {
 impl Assignment {
     pub fn parse(text: &str) -> Result<Self, String> {
         let mut rest = text;
-        let at = steps(&mut rest)?;
+        let at = read_key(&mut rest)?;
         let value = assigned(rest)?;
         Ok(Self { at: ending_in_value(at)?, value })
     }
@@ -28,7 +27,7 @@ impl Assignment {
 
 /// Reads `KEY[+]=TEXT` or `KEY[-]=TEXT`, also with `:=JSON`. `None`: the text has another form. `KEY+=` would not do, because `g++` is a key.
 pub fn list_edit(mut text: &str) -> Option<Result<(Vec<Step>, Action), String>> {
-    let at = steps(&mut text).ok()?;
+    let at = read_key(&mut text).ok()?;
     let adds = take(&mut text, ADD);
     if !adds && !take(&mut text, REMOVE) {
         return None;
@@ -38,13 +37,13 @@ pub fn list_edit(mut text: &str) -> Option<Result<(Vec<Step>, Action), String>> 
 
 /// Whether the word gives its value with `:=`.
 pub fn has_json(mut word: &str) -> bool {
-    steps(&mut word).is_ok() && [ADD, REMOVE, ""].iter().any(|sign| word.strip_prefix(sign).is_some_and(|rest| rest.starts_with(":=")))
+    read_key(&mut word).is_ok() && [ADD, REMOVE, ""].iter().any(|sign| word.strip_prefix(sign).is_some_and(|rest| rest.starts_with(":=")))
 }
 
 /// The word for an error message. Its value may be a secret, and the message may reach the log of a job.
 pub fn without_value(word: &str) -> String {
     let mut rest = word;
-    let key_end = if steps(&mut rest).is_ok() { word.len() - rest.len() } else { 0 };
+    let key_end = if read_key(&mut rest).is_ok() { word.len() - rest.len() } else { 0 };
     match word[key_end..].split_once('=') {
         Some((_, "")) => word.to_owned(),
         Some((sign, _)) => format!("{}{sign}=…", &word[..key_end]),
@@ -65,27 +64,8 @@ fn assigned(mut rest: &str) -> Result<Value, String> {
 
 /// Reads a KEY without a value.
 pub fn place(mut text: &str) -> Result<Vec<Step>, String> {
-    let at = steps(&mut text)?;
+    let at = read_key(&mut text)?;
     if text.is_empty() { ending_in_value(at) } else { Err(format!("{text} is not a part of a KEY")) }
-}
-
-/// A leading dot is allowed, as in yq and jq. The dot alone is the whole file.
-fn steps(rest: &mut &str) -> Result<Vec<Step>, String> {
-    let mut at = Vec::new();
-    if take(rest, ".") && (rest.is_empty() || rest.starts_with('=') || rest.starts_with(":=")) {
-        return Ok(at);
-    }
-    loop {
-        if !rest.starts_with('[') {
-            at.push(Step::Key(word(rest, &[".", "[", "=", ":="])?));
-        }
-        while !rest.starts_with(ADD) && !rest.starts_with(REMOVE) && take(rest, "[") {
-            at.push(Step::Item(selector(rest)?));
-        }
-        if !take(rest, ".") {
-            return Ok(at);
-        }
-    }
 }
 
 fn ending_in_value(at: Vec<Step>) -> Result<Vec<Step>, String> {
@@ -105,51 +85,6 @@ pub fn text_value(text: &str) -> Result<Value, String> {
 
 fn take(rest: &mut &str, start: &str) -> bool {
     rest.strip_prefix(start).map(|after| *rest = after).is_some()
-}
-
-/// Reads a JSON string, or the characters up to one of `ends`. A backslash makes the next character an ordinary one.
-fn word(rest: &mut &str, ends: &[&str]) -> Result<String, String> {
-    *rest = rest.trim_start();
-    if rest.starts_with('"') {
-        let mut strings = serde_json::Deserializer::from_str(rest).into_iter::<String>();
-        let word = strings.next().and_then(Result::ok).ok_or("a name in double quotes is not closed, or has a wrong backslash")?;
-        *rest = rest[strings.byte_offset()..].trim_start();
-        return Ok(word);
-    }
-    let mut word = String::new();
-    while !ends.iter().any(|end| rest.starts_with(end)) {
-        take(rest, "\\");
-        let Some(next) = rest.chars().next() else { break };
-        word.push(next);
-        *rest = &rest[next.len_utf8()..];
-    }
-    match word.trim_end() {
-        "" => Err("a part of KEY is empty".to_owned()),
-        word => Ok(word.to_owned()),
-    }
-}
-
-/// Reads `name=shop,kind=web]`.
-fn selector(rest: &mut &str) -> Result<Map<String, Value>, String> {
-    let mut pairs = Map::new();
-    loop {
-        let name = word(rest, &["=", ",", "]"])?;
-        if !take(rest, "=") {
-            return Err(if name.parse::<i64>().is_ok() {
-                POSITION
-            } else {
-                "write a list item as [NAME=VALUE], or a text as [^=BEGINNING]"
-            }
-            .to_owned());
-        }
-        pairs.insert(name, word(rest, &[",", "]"])?.into());
-        if take(rest, "]") {
-            return Ok(pairs);
-        }
-        if !take(rest, ",") {
-            return Err("a [ is not closed by ]".to_owned());
-        }
-    }
 }
 
 /// Reads valid JSON. Its numbers keep their digits, so `1.10` does not become `1.1`.

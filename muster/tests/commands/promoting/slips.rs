@@ -111,7 +111,7 @@ async fn the_first_rules_allow_the_declared_files_that_git_tracks() {
         assert!(std::process::Command::new("git").args(words).current_dir(&folder).status().expect("Git runs").success());
     }
     let tracked = init().await;
-    assert!(tracked.out.contains("deploy jobs and operators may change chart/, pins/\n"), "{tracked:?}");
+    assert!(tracked.out.contains("operators may change chart/, pins/\n"), "{tracked:?}");
 }
 
 #[tokio::test]

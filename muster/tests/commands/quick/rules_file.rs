@@ -57,7 +57,7 @@ async fn the_first_rules_allow_deploys_but_no_change_of_a_list_of_persons() {
     }
     assert_eq!(command(folder, "init --yes --approver group:acme:leads --members-read-values").await.code, Some(0));
     for (caller, approvals) in [("--operator", 0), ("--token deploy-jobs", 0), ("--person ann", 1)] {
-        let line = format!("rules check --json {caller} --path");
+        let line = format!("rules check --json {caller} --key image.tag --path");
         for allowed in ["envs/prod/shop.yaml", "envs/prod/pay.yaml", "envs/new/values.yaml"] {
             let answer = command(folder, &format!("{line} {allowed}")).await.json();
             assert_eq!((&answer["warnings"], &answer["request"]["approvals"]), (&json!([]), &json!(approvals)), "{answer}");
@@ -65,6 +65,67 @@ async fn the_first_rules_allow_deploys_but_no_change_of_a_list_of_persons() {
         for refused in ["envs/teams/db.yaml", "envs/teams/new.yml", "envs/prod/proxy.yaml"] {
             assert_eq!(command(folder, &format!("{line} {refused}")).await.code, Some(1), "{caller} {refused}");
         }
+    }
+}
+
+fn checkout_with(files: &[(&str, &str)]) -> tempfile::TempDir {
+    let folder = tempfile::tempdir().expect("a folder");
+    for (path, text) in files {
+        let file = folder.path().join(path);
+        std::fs::create_dir_all(file.parent().expect("a folder")).expect("it can be made");
+        std::fs::write(file, text).expect("it can be written");
+    }
+    for words in [["init", "-q"], ["add", "."]] {
+        assert!(std::process::Command::new("git").args(words).current_dir(&folder).status().expect("git runs").success());
+    }
+    folder
+}
+
+#[tokio::test]
+async fn the_first_rule_for_jobs_names_the_keys_of_the_versions() {
+    let folder = checkout_with(&[
+        ("apps/shop/values.yaml", "image: {tag: v1}\nreplicas: 2\n"),
+        ("apps/web/deployment.yaml", "kind: Deployment\nspec:\n  containers: [{name: web, image: 'reg/web:v1'}]\n"),
+        ("apps/pay/app.yaml", "helm:\n  parameters: [{name: image.tag, value: v1}, {name: admin, value: x}]\n"),
+    ]);
+    let folder = folder.path();
+    assert_eq!(command(folder, "init --yes").await.code, Some(0));
+
+    for (key, code) in [
+        ("--key image.tag", 0),
+        ("--key spec.containers[name=new].image.|tag", 0),
+        ("--key helm.parameters[name=image.tag].value", 0),
+        ("--key helm.parameters[name=admin].value", 1),
+        ("--key spec.containers[name=web].image", 1),
+        ("--key replicas", 1),
+        ("--json", 1),
+    ] {
+        let done = command(folder, &format!("rules check --token deploy-jobs --path apps/new.yaml {key}")).await;
+        assert_eq!(done.code, Some(code), "{key}: {done:?}");
+    }
+}
+
+#[tokio::test]
+async fn check_fails_for_a_slip_in_an_exception_or_a_place() {
+    let folder = checkout_with(&[("apps/production/rbac.yaml", "kind: RoleBinding\n")]);
+    let folder = folder.path();
+    let write = |name: &str, text: &str| std::fs::write(folder.join(name), text).expect("it can be written");
+    let line = "rules check --person ann --path apps/production/rbac.yaml";
+    for (exception, words) in [
+        ("apps/production/rbac.yml", "fits no file (did you mean apps/production/rbac.yaml?)"),
+        ("apps/production/rbac.yaml apps/quota.yaml", "add the missing comma"),
+        ("apps/production", "it has apps/production in except"),
+    ] {
+        write("muster-rules.yaml", &format!("rules: [{{name: a, callers: everyone, paths: apps/, except: [{exception}]}}]"));
+        let done = command(folder, line).await;
+        assert!(done.code == Some(1) && format!("{}{}", done.out, done.err).contains(words), "{exception}: {done:?}");
+    }
+    assert_eq!(command(folder, "rules check").await.code, Some(0));
+
+    for (member, words) in [("except: [payroll vault]", "add the missing comma"), ("role: “admin”", "typographic quotes")] {
+        write("muster-places.yaml", &format!("places: [{{path: 'teams/{{target_key}}.yaml', at: [members], {member}}}]"));
+        let done = command(folder, "rules check").await;
+        assert!(done.code == Some(2) && done.err.contains(words), "{member}: {done:?}");
     }
 }
 

@@ -21,7 +21,8 @@ struct Olga {
 impl Olga {
     async fn with_list(members: &str) -> (Self, Server) {
         let places = "places: [{path: 'teams/{target_key}.yaml', at: [members]}]\n";
-        let files = [("muster-places.yaml", Some(places)), ("teams/core.yaml", Some(members)), ("apps/shop.yaml", Some("tag: v1\n"))];
+        let files =
+            [("muster-places.yaml", Some(places)), ("teams/core.yaml", Some(members)), ("apps/shop.yaml", Some("image:\n  tag: v1\n"))];
         let checkout = Checkout::with(&files).await;
         checkout.git(&["remote", "set-url", "origin", &format!("{}/acme/access.git", checkout.journey.forge.url())]).await;
         let done = checkout.setup(TOKEN, &["--yes"]).await;
@@ -137,13 +138,13 @@ async fn a_colleague_gets_an_approved_access_and_none_before_the_rules() {
     let id = asked["proposal_id"].as_str().unwrap_or_else(|| panic!("{asked}"));
     expect(&with_token(&server, &token("otto", "acme:ops"), &format!("approve {id} --yes")).await, 0, "");
     until("the access", async || journey.file_on_main("teams/core.yaml").filter(|list| list.contains("ann"))).await;
-    expect(&with_token(&server, "of-the-job", "set apps/shop.yaml tag=v2").await, 0, "Request");
-    olga.says("set apps/shop.yaml tag=v3", 0, "Request").await;
+    expect(&with_token(&server, "of-the-job", "set apps/shop.yaml image.tag=v2").await, 0, "Request");
+    olga.says("set apps/shop.yaml image.tag=v3", 0, "Request").await;
     expect(&with_token(&server, "of-the-job", "set apps/rbac.yaml kind=x").await, 3, "has apps/rbac.yaml in except");
-    expect(&with_token(&server, &ann, "get apps/shop.yaml tag").await, 3, "may not read");
+    expect(&with_token(&server, &ann, "get apps/shop.yaml image.tag").await, 3, "may not read");
     olga.says("setup --team --yes --members-read-values", 2, "remove the #").await;
     olga.says("partition set default --secret tag -m hidden", 0, "secret values: none → tag").await;
-    olga.says("set apps/shop.yaml tag=hunter2", 0, "tag = (not shown)").await;
+    olga.says("set apps/shop.yaml image.tag=hunter2", 0, "tag = (not shown)").await;
 
     let own = [("member_claims", "tenant=t1,"), ("jwt_audience", "portal,"), ("page_scope", "more "), ("operator_claim", "own_")];
     for (name, start) in own {
@@ -152,6 +153,50 @@ async fn a_colleague_gets_an_approved_access_and_none_before_the_rules() {
     olga.says("setup --team --yes --provider dex --members qa", 0, "member_claims = groups=qa,tenant=t1 (before: tenant=t1,").await;
     let settings = olga.settings();
     assert!(["page,portal", "more openid", "own_groups"].iter().all(|kept| settings.contains(kept)), "{settings}");
+    server.end().await;
+}
+
+#[tokio::test]
+async fn the_first_rules_give_a_job_only_versions_and_let_nobody_approve_their_own_request() {
+    let (olga, server) = Olga::with_list("members: [ben, cy]\n").await;
+    let journey = &olga.checkout.journey;
+    let issuer = Issuer::start().await;
+    let carts = [("apps/staging/cart.yaml", "image:\n  tag: v8\n"), ("apps/prod/cart.yaml", "image:\n  tag: v7\n")];
+    olga.write_settings(&format!("{}\n{}", olga.settings(), admit::bearer::tokens::Token::of("ci", "of-the-job").to_toml()));
+    let line = olga.team(&issuer, "--provider dex --client-id page --members acme:dev --operators acme:ops");
+    olga.says(&line, 0, "deploy jobs may set only these keys there: image.tag\n").await;
+    server.end().await;
+    let server = olga.serve().await;
+
+    // A person commits the role binding after the setup, so no exception names it.
+    let rules = olga.rules().expect("the first rules");
+    let binding = "kind: ClusterRoleBinding\nsubjects: [{kind: User, name: zed}]\n";
+    let files = [(FILE, rules.as_str()), ("apps/rbac.yaml", binding), carts[0], carts[1]].map(|(path, text)| (path, Some(text)));
+    journey.forge.push_as("olga", "main", &files, "Add rules").await.expect("a commit");
+    until("the rules", async || (journey.world.count("rule_set WHERE commit_sha <> ''").await == 1).then_some(())).await;
+
+    let job = async |line: &str, code: i32, words: &str| expect(&with_token(&server, "of-the-job", line).await, code, words);
+    for misuse in [
+        r#"set apps/rbac.yaml subjects[+]:={"kind":"User","name":"mallory"}"#,
+        "set apps/rbac.yaml subjects[name=zed].name=mallory",
+        "set apps/shop.yaml image.tag=v2 image.repository=other",
+        "submit --delete apps/rbac.yaml",
+    ] {
+        job(misuse, 3, "allows only single values of its keys (image.tag)").await;
+    }
+    job("set apps/shop.yaml image.tag=v2 --sequence 2 --wait", 0, "MERGED").await;
+    job("set apps/staging/cart.yaml image.tag=v9 --wait", 0, "MERGED").await;
+    job("promote cart --from staging --to prod --yes --wait", 0, "MERGED").await;
+    olga.says("rollback apps/shop.yaml image.tag --reason broken --yes --wait", 0, "MERGED").await;
+    let texts = ["apps/shop.yaml", "apps/prod/cart.yaml", "apps/rbac.yaml"].map(|path| journey.file_on_main(path).unwrap_or_default());
+    assert_eq!(texts, ["image:\n  tag: v1\n", "image:\n  tag: v9\n", binding]);
+
+    olga.says("grant ann core", 3, "sign in with `muster login`").await;
+    let operator = |name: &str| issuer.sign(&json!({ "aud": "page", "sub": name, "preferred_username": name, "groups": ["acme:ops"] }));
+    let asked = with_token(&server, &operator("olga"), "grant ann core --json").await.json();
+    let approve = format!("approve {} --yes", asked["proposal_id"].as_str().unwrap_or_else(|| panic!("{asked}")));
+    assert_eq!(with_token(&server, &operator("olga"), &approve).await.code, Some(3));
+    expect(&with_token(&server, &operator("otto"), &approve).await, 0, "APPROVED");
     server.end().await;
 }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use model::ids::{PartitionKey, ProposalId, SubjectId, TargetKey};
+use model::ids::{PartitionKey, Principal, ProposalId, SubjectId, TargetKey};
 use model::proposal::Ending;
 use model::rows::FromRow;
 
@@ -57,8 +57,8 @@ const LIST_OF_PERSON: &str = sql!(
 );
 
 const LIST_OPEN: &str = sql!(
-    "/* obsolete_proposals.list_open */ SELECT proposal_id, partition_key, target_key, subject_id, folded_requester, rule_name, needed \
-    FROM proposal FORCE INDEX (idx_proposal_deadline) WHERE status = {ProposalStatus::Open}"
+    "/* obsolete_proposals.list_open */ SELECT proposal_id, partition_key, target_key, subject_id, folded_requester, rule_name, needed, \
+    principal, requester FROM proposal FORCE INDEX (idx_proposal_deadline) WHERE status = {ProposalStatus::Open}"
 );
 
 #[derive(Debug, FromRow)]
@@ -70,6 +70,8 @@ pub struct OpenProposal {
     pub folded_requester: String,
     pub rule_name: String,
     pub needed: u8,
+    pub principal: Principal,
+    pub requester: Option<SubjectId>,
 }
 
 /// For a dry run, whose order has not made them obsolete, and for `doctor`.

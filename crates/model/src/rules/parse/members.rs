@@ -3,6 +3,7 @@
 use serde_json::{Map, Value};
 
 use super::{Read, wrong};
+use crate::slips::Slip;
 
 pub struct Members {
     unread: Map<String, Value>,
@@ -33,6 +34,12 @@ impl Members {
         self.optional(name, read)
     }
 
+    /// A member that could not be read has its own problem already.
+    pub fn add_unless_wrong(&mut self, mut problems: Vec<(&'static str, String)>) {
+        problems.retain(|(name, _)| !self.is_wrong(name));
+        self.problems.extend(problems.into_iter().map(|(name, problem)| (name, format!("{name}: {problem}"))));
+    }
+
     pub fn is_wrong(&self, name: &str) -> bool {
         self.problems.iter().any(|(member, _)| *member == name)
     }
@@ -49,10 +56,10 @@ pub fn text(value: &Value) -> Read<&str> {
     match value {
         Value::String(text) if text.trim().is_empty() => wrong("a text is empty".to_owned()),
         Value::String(text) if text.trim().contains(char::is_control) => wrong(format!("{text:?} contains a control character")),
-        Value::String(text) if text.trim().starts_with(['“', '„', '‘']) => {
-            wrong(format!("{text} has typographic quotes; use straight ones"))
-        }
-        Value::String(text) => Ok(text.trim()),
+        Value::String(text) => match Slip::in_text(text) {
+            Some(slip) => wrong(format!("{text:?} {slip}")),
+            None => Ok(text.trim()),
+        },
         Value::Null => wrong("an item has no value".to_owned()),
         Value::Number(number) => wrong(format!("YAML reads a value as the number {number}, which may lose digits; put it in quotes")),
         other => wrong(format!("{other} is not one text")),
@@ -65,7 +72,9 @@ pub fn list<T>(value: &Value, item: fn(&Value) -> Read<T>) -> Read<Vec<T>> {
     match value {
         Value::Array(items) if items.is_empty() => wrong("the list is empty".to_owned()),
         Value::Array(items) => Ok(all(items.iter().map(inner))?.into_iter().flatten().collect()),
-        Value::String(text) if text.contains(',') => wrong(format!("{text:?} is one text with a comma; write a list as [one, other]")),
+        Value::String(text) if text.contains(',') => {
+            wrong(format!("{text:?} {}", if text.contains('{') { Slip::Braces } else { Slip::Comma }))
+        }
         one => inner(one),
     }
 }

@@ -158,3 +158,61 @@ fn only_a_rule_without_targets_is_for_each_subject() {
     assert!(rule("actions: [change, grant]").is_err() && rule("targets: default").is_err());
     assert_eq!(problems("except: apps/"), ["rule a: except needs paths: it takes files out of them"]);
 }
+
+#[test]
+fn a_slip_in_a_list_is_refused_with_its_cure() {
+    for (lines, cause) in [
+        ("except:\n  - apps/rbac.yaml\n    - apps/quota.yaml", "is two joined lines"),
+        ("except:\n    apps/rbac.yaml\n    apps/quota.yaml", "add the missing comma or dash"),
+        ("except: >\n    apps/rbac.yaml\n    apps/quota.yaml", "add the missing comma or dash"),
+        ("except: [apps/rbac.yaml apps/quota.yaml]", "add the missing comma or dash"),
+        ("except: ['apps/rbac.yaml, apps/quota.yaml']", "with a comma"),
+        ("except: apps/{rbac,quota}.yaml", "has braces"),
+        ("except: ['apps/{rbac,quota}.yaml']", "has braces"),
+        ("except: apps/rbac\u{200b}.yaml", "U+200B"),
+        ("except: apps/a\u{a0}b.yaml", "U+00A0"),
+        ("except: apps/rbac.yaml”", "typographic quotes"),
+        ("except: '!apps/rbac.yaml'", "! has no meaning"),
+        ("targets:\n  - payroll\n    - vault", "is two joined lines"),
+        ("targets: [payroll vault]", "add the missing comma or dash"),
+        ("subjects: ['{ann,bob}@x.org']", "has braces"),
+        ("approvers:\n  - group:a\n    - group:b", "add the missing comma or dash"),
+        ("keys: [image.tag image.digest]", "add the missing comma or dash"),
+        ("keys: ['image.**']", "only allowed at the start"),
+        ("keys: ['images[0].newTag']", "not by its position"),
+        ("keys: [image.tag=v1]", "write only a key"),
+    ] {
+        let found = Rules::parse(&format!("rules:\n- name: a\n  actions: change\n  callers: everyone\n  paths: apps/\n  {lines}\n"));
+        assert!(found.as_ref().is_err_and(|found| found.len() == 1 && found[0].contains(cause)), "{lines}: {found:?}");
+    }
+}
+
+#[test]
+fn a_name_may_have_what_looks_like_a_slip() {
+    for members in [
+        "targets: ['Sales EMEA'], paths: ['My App/values.yaml', équipe/]",
+        "callers: ['group:Team - Platform', 'caller:{0f-1a}'], approvers: o’neil",
+        "subjects: ['a.yaml:image.digest,image.tag'], paths: a.yaml, keys: ['env[name=A, kind=b].value']",
+    ] {
+        assert_eq!(problems(members), [""; 0], "{members}");
+    }
+}
+
+#[test]
+fn an_exception_covers_its_folder_also_without_the_slash() {
+    let rules = Rules::parse("rules: [{name: a, callers: everyone, paths: apps/, except: [apps/prod, 'apps/*/vault']}]").expect("valid");
+    let paths = ["apps/prod/a/rbac.yaml", "apps/eu/vault/a.yaml", "apps/production/shop.yaml"];
+    assert_eq!(paths.map(|path| rules.rules[0].has_path(path)), [false, false, true]);
+}
+
+#[test]
+fn a_later_rule_cannot_take_the_approval_from_keys() {
+    let strict = "{name: a, callers: everyone, paths: apps/prod/, keys: replicas, approvers: bob}";
+    let with = |later: &str| Rules::parse(&format!("rules: [{strict}, {{name: b, {later}}}]"));
+
+    assert!(with("callers: everyone, paths: apps/").is_err_and(|found| found[0].contains("give it keys too")));
+    for later in ["callers: everyone, paths: apps/, keys: image.tag", "callers: operators, paths: apps/", "callers: everyone, paths: docs/"]
+    {
+        assert!(with(later).is_ok(), "{later}");
+    }
+}

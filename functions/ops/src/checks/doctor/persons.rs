@@ -36,6 +36,14 @@ pub async fn examine(store: &Store) -> Result<Vec<Check>, StoreError> {
         let problem = format!("nobody can approve these proposals, because their rule was renamed or removed: {}", first_of(&without_rule));
         checks.push(Check::warning("proposals", problem, format!("give the rule its old name in {FILE}, or run `muster withdraw`")));
     }
+    let is_nameless = |one: &&OpenProposal| rule_of(one).is_some_and(|rule| !rule.knows_sender(&one.principal, one.requester.as_ref()));
+    let nameless = texts(open.iter().filter(is_nameless).map(|one| format!("{} (by {})", one.proposal_id, one.principal)));
+    if !nameless.is_empty() {
+        let problem = format!("nobody can approve these proposals, because Muster does not know who has asked: {}", first_of(&nameless));
+        let todo =
+            format!("name a program in the callers of its rule in {FILE}; a person must run `muster withdraw`, sign in, and ask again");
+        checks.push(Check::warning("proposals", problem, todo));
+    }
     let is_stuck = |one: &&OpenProposal| {
         rule_of(one).is_some_and(|rule| {
             !are_enough(&rule.approvers_of(&one.folded_requester, &one.subject_id, &persons), rule.needed().max(one.needed))

@@ -1,5 +1,6 @@
 //! Proposes a first rules file: for accesses, deploy jobs and on-call. It grants nothing without approval.
 
+mod keys;
 mod paths;
 
 use std::fs::OpenOptions;
@@ -70,7 +71,7 @@ impl RulesFor<'_> {
                 &keys("callers: [everyone]\nsubjects: [self]\nlongest: 90d"),
             ),
             self.with_approval(
-                "Operators may ask for any person, also without an end. That needs an approval, too.",
+                "An operator who has signed in may ask for any person, also without an end. Another person must approve that, too.",
                 "give",
                 &keys("callers: [operators]\nsubjects: [\"*\"]"),
             ),
@@ -78,7 +79,7 @@ impl RulesFor<'_> {
         .concat()
     }
 
-    fn changes(&self, DeployPaths { paths, except }: &DeployPaths, is_open: bool) -> String {
+    fn changes(&self, DeployPaths { paths, except }: &DeployPaths, version_keys: &[String], is_open: bool) -> String {
         if paths.is_empty() {
             return NO_DEPLOYS.to_owned();
         }
@@ -96,7 +97,12 @@ impl RulesFor<'_> {
                 &(keys(&list(&on_call)) + "\nhold: true"),
                 "",
             ),
-            rule(&format!("Deploy jobs change values without approval, but cannot roll back.{hint}"), "deploy-jobs", &keys(&jobs), ""),
+            rule(
+                &format!("Deploy jobs set these keys without approval, but cannot roll back.{hint}"),
+                "deploy-jobs",
+                &format!("{}\nkeys: {}", keys(&jobs), list(version_keys)),
+                "",
+            ),
             self.propose(&keys("[everyone]"), is_open),
         ]
         .concat()
@@ -141,6 +147,8 @@ pub struct FirstRules {
     #[serde(skip)]
     deploys: DeployPaths,
     #[serde(skip)]
+    version_keys: Vec<String>,
+    #[serde(skip)]
     is_open: bool,
     /// The file, if the command has written it.
     output: Option<String>,
@@ -154,10 +162,11 @@ impl FirstRules {
         let files_with_persons = paths::outside_places(wanted.allowed, wanted.places, Choice::files_with_persons(wanted.checkout)?);
         let files = ValueFile::all(&checkout, wanted.allowed);
         let deploys = DeployPaths::of(wanted.allowed, wanted.places, &files_with_persons, &files);
+        let version_keys = keys::of_versions(wanted.checkout, &checkout, &deploys);
         let is_open = !deploys.paths.is_empty() && (wanted.members_read_values)()?;
-        let content = format!("{REVOKES}{}{}\n", wanted.grants(), wanted.changes(&deploys, is_open).trim_end());
+        let content = format!("{REVOKES}{}{}\n", wanted.grants(), wanted.changes(&deploys, &version_keys, is_open).trim_end());
         let rules = Rules::parse(&content).map_err(|problems| wrong(format!("the first rules are not valid: {}", problems.join("; "))))?;
-        Ok(Self { content, warnings: rules.mistaken_teams(), files_with_persons, deploys, is_open, output: None })
+        Ok(Self { content, warnings: rules.mistaken_teams(), files_with_persons, deploys, version_keys, is_open, output: None })
     }
 
     /// What the rules for deploys allow, as lines of a plan.
@@ -166,7 +175,8 @@ impl FirstRules {
         let DeployPaths { paths, except } = &self.deploys;
         if !paths.is_empty() {
             let except = if except.is_empty() { "" } else { ", except the files with accesses" };
-            lines.push(format!("deploy jobs and operators may change {}{except}", paths.join(", ")));
+            lines.push(format!("operators may change {}{except}", paths.join(", ")));
+            lines.push(format!("deploy jobs may set only these keys there: {}", self.version_keys.join(", ")));
             lines.push(if self.is_open {
                 "EACH MEMBER MAY READ the values there, also the secrets that Muster does not recognize".to_owned()
             } else {

@@ -4,7 +4,8 @@ use std::path::{Path, PathBuf};
 
 use api::ops::texts;
 use clap::Args;
-use model::rules::{FILE, JudgedRequest, Reach, Rule, Rules};
+use model::access_layout::Listing;
+use model::rules::{FILE, JudgedRequest, Reach, Rule, Rules, folders_to_compare, missed_files};
 use model::state::Action;
 use places::Places;
 use serde::Serialize;
@@ -59,14 +60,16 @@ enum Decision {
 pub fn check(check: &Check, screen: &Screen) -> Result<(), Failure> {
     let name = check.file.display();
     let imagined = check.example.imagined().map_err(|why| Failure::new(Kind::Usage, why))?;
-    let rules = match Rules::parse(&read(check)?) {
-        Ok(rules) => rules,
-        Err(problems) => {
-            let failure = Failure::new(Kind::No, format!("{name} is not valid:\n  - {}", problems.join("\n  - ")));
-            return Err(failure.with(json!({ "valid": false, "problems": problems })));
-        }
+    let invalid = |problems: Vec<String>| {
+        let failure = Failure::new(Kind::No, format!("{name} is not valid:\n  - {}", problems.join("\n  - ")));
+        failure.with(json!({ "valid": false, "problems": problems }))
     };
+    let rules = Rules::parse(&read(check)?).map_err(invalid)?;
     let (source, reach) = places(check, &rules)?.unzip();
+    let missed = missed_in_checkout(check, &rules, reach.as_ref())?;
+    if !missed.is_empty() {
+        return Err(invalid(missed).then("Correct or remove each of these patterns."));
+    }
     let found = warnings(&rules, reach.as_slice());
     let request = imagined.map(|imagined| explained(&rules, &imagined));
     let answer = json!({ "valid": true, "problems": [], "rules": rules.rules.len(), "warnings": found, "request": request });
@@ -86,15 +89,33 @@ pub fn check(check: &Check, screen: &Screen) -> Result<(), Failure> {
     }
 }
 
+impl Check {
+    fn folder(&self) -> &Path {
+        self.file.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."))
+    }
+}
+
+/// Outside a checkout, the files are not known.
+fn missed_in_checkout(check: &Check, rules: &Rules, reach: Option<&Reach>) -> Result<Vec<String>, Failure> {
+    if folders_to_compare(rules).is_empty() || !check.folder().join(".git").exists() {
+        return Ok(Vec::new());
+    }
+    let listed = crate::remote::git(check.folder(), &["ls-files", "-z", "--cached", "--others", "--exclude-standard"])
+        .map_err(|why| Failure::new(Kind::Usage, format!("the rules cannot be compared with the files of the checkout: {why}")))?;
+    let files: Vec<String> = listed.split_terminator('\0').map(str::to_owned).collect();
+    let of_places = reach.and_then(|reach| reach.places.as_ref()).map(Places::all_patterns).unwrap_or_default();
+    Ok(missed_files(rules, &files, &of_places))
+}
+
 /// Where the places come from, and the places. `None`: they are not known, or no rule needs them.
 fn places(check: &Check, rules: &Rules) -> Result<Option<(String, Reach)>, Failure> {
-    let folder = check.file.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    let folder = check.folder();
     let beside = folder.join(PLACES_FILE);
     let file = check.places.as_deref().or(beside.exists().then_some(beside.as_path()));
-    let has_grants = rules.rules.iter().any(|rule| rule.actions.contains(&Action::Grant));
+    let needs_places = rules.rules.iter().any(|rule| rule.actions.contains(&Action::Grant) || !rule.except.is_empty());
     let (source, written) = if let Some(file) = file {
         (format!("the places of {}", file.strip_prefix(".").unwrap_or(file).display()), PlacesFile::read(file)?.places)
-    } else if has_grants && folder.join(".git").exists() {
+    } else if needs_places && folder.join(".git").exists() {
         ("the places that `muster init` finds in this checkout".to_owned(), Choice::proposals(folder)?)
     } else {
         return Ok(None);
@@ -102,7 +123,7 @@ fn places(check: &Check, rules: &Rules) -> Result<Option<(String, Reach)>, Failu
     if written.is_empty() && check.places.is_none() {
         return Ok(None);
     }
-    let places = Places::parse(&Value::Array(written))
+    let Listing { places, .. } = Listing::of_places(Value::Array(written))
         .map_err(|problems| Failure::new(Kind::Usage, format!("{source} are not valid: {}", problems.join("; "))))?;
     // Only the server knows which folders the partitions may change.
     Ok(Some((source, Reach { places: Some(places), allowed_prefixes: vec![String::new()] })))

@@ -6,9 +6,10 @@ use clap::{ArgGroup, Args};
 use model::ids::{Principal, SubjectId, TargetKey};
 use model::moment::Moment;
 use model::no_target::NO_TARGET;
-use model::request::{Change, FileChange, Request, Writes};
+use model::request::{Change, FileChange, FileEdit, Request, Writes};
 use model::rules::{Identity, Kind};
 use model::state::Action;
+use serde_json::json;
 
 use crate::moment::duration;
 use crate::typed::pairs;
@@ -58,6 +59,9 @@ pub struct Example {
     /// A file that the request's own change writes; repeat the option for several files
     #[arg(long = "path", value_name = "PATH")]
     paths: Vec<String>,
+    /// The request sets only this key in these files; repeat the option for several keys [default: it writes the whole files]
+    #[arg(long = "key", value_name = "KEY", requires = "paths")]
+    keys: Vec<String>,
     /// The request is a break-glass request
     #[arg(long, requires = "request")]
     break_glass: bool,
@@ -110,17 +114,32 @@ impl Example {
         }
         let mut attributes = pairs("--attribute", &self.attributes)?;
         attributes.extend(self.role.as_deref().map(|role| ("role".to_owned(), role.into())));
-        let file = |path: &String| model::paths::check_path(path).map(|()| FileChange { path: path.clone(), content: None, base: None });
-        let files = self.paths.iter().map(file).collect::<Result<Vec<_>, _>>()?;
+        let writes = self.writes()?;
         Ok(Request {
             action,
             attributes,
             duration_s: self.length.map(|length| length.as_secs()),
-            change: (!files.is_empty()).then(|| Change::of(action, Writes::of_files(files))),
+            change: (!self.paths.is_empty()).then(|| Change::of(action, writes)),
             is_break_glass: self.break_glass,
             reason: Some("an example".to_owned()),
             ..Request::found(subject.clone(), target.clone())
         })
+    }
+
+    fn writes(&self) -> Result<Writes, String> {
+        let mut writes = Writes::default();
+        for path in &self.paths {
+            model::paths::check_path(path)?;
+            if self.keys.is_empty() {
+                writes.files.push(FileChange { path: path.clone(), content: None, base: None });
+            }
+            for key in &self.keys {
+                let at = edits::read_key(&mut key.as_str()).map_err(|why| format!("--key {key}: {why}"))?;
+                let edit = serde_json::from_value(json!({ "at": at, "set": "any" })).map_err(|why| format!("--key {key}: {why}"))?;
+                writes.edits.push(FileEdit { path: path.clone(), edit });
+            }
+        }
+        Ok(writes)
     }
 }
 

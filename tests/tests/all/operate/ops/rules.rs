@@ -1,6 +1,7 @@
 //! set_rules, and the sweep that keeps the stored rules equal to their file.
 
 pub(crate) mod proposals;
+mod slips;
 
 use local::migrations::Fence;
 use model::rules::FILE;

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use deploys::deployed;
 use model::paths::{check_path, included, is_allowed};
 use model::rules::Pattern;
+use model::slips::Slip;
 use serde_json::Value;
 
 use crate::commands::base::survey::checkout::Checkout;
@@ -67,11 +68,33 @@ impl DeployPaths {
                 paths.insert(prefix);
             }
         }
+        paths.retain(|path| Slip::in_pattern(path).is_none() && !path.starts_with('!'));
 
         let needed = closed.iter().filter(|pattern| paths.iter().any(|path| reaches(pattern, path)));
-        let except: BTreeSet<String> = needed.map(Pattern::to_string).collect();
+        let except: BTreeSet<String> = needed.map(|pattern| without_slips(pattern.as_str())).collect();
         Self { paths: paths.into_iter().map(str::to_owned).collect(), except: except.into_iter().collect() }
     }
+
+    pub fn has(&self, file: &str) -> bool {
+        let covers = |pattern: &String| Pattern::new(pattern.trim_end_matches('/')).covers_path(file);
+        self.paths.iter().any(covers) && !self.except.iter().any(covers)
+    }
+}
+
+/// The rules refuse some signs that the name of a file can have. With stars in their place, an exception still covers the file.
+fn without_slips(exception: &str) -> String {
+    if Slip::in_pattern(exception).is_none() {
+        return exception.to_owned();
+    }
+    let mut pattern = String::new();
+    for c in exception.chars() {
+        if c.is_ascii_alphanumeric() || "/.*_".contains(c) {
+            pattern.push(c);
+        } else if !pattern.ends_with('*') {
+            pattern.push('*');
+        }
+    }
+    pattern
 }
 
 /// Whether the pattern matches this file, or can match a file below this folder.
@@ -120,6 +143,17 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn a_file_whose_name_looks_like_a_slip_still_gets_its_exception() {
+        let file = "apps/{{name}}/a - b.yaml".to_owned();
+        let shop = ValueFile { path: "apps/shop.yaml".to_owned(), has_version: true };
+
+        let found = DeployPaths::of(&["apps/".to_owned()], &[], std::slice::from_ref(&file), &[shop]);
+
+        assert_eq!(found.except, ["apps/*name*/a*b.yaml"]);
+        assert!(found.has("apps/shop.yaml") && !found.has(&file));
+    }
 
     #[test]
     fn no_path_covers_a_file_with_accesses() {

@@ -52,7 +52,7 @@ pub async fn on_this_machine(connection: &Connection, options: &Setup, screen: &
         store(&installation, &rest.changes)?;
         if !rest.changes.is_empty() {
             screen.say(&format!(
-                "Wrote {}. In this checkout you stay an operator, without a sign-in.",
+                "Wrote {}. In this checkout you stay an operator. Run `muster login` before you send a request that needs approval.",
                 installation.configuration().display()
             ));
         }
