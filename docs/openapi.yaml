@@ -1062,7 +1062,7 @@ paths:
                   description: "For `set_partition`: patterns `KEY` or `FILE:KEY` for the values that Muster must not show. Null removes all."
                   anyOf: [{ type: array, maxItems: 100, items: { type: string, minLength: 1, maxLength: 500 } }, { type: string }, { type: "null" }]
                 plain_values:
-                  description: "For `set_partition`: patterns `KEY` or `FILE:KEY` for the values that only look like secrets. Null removes all."
+                  description: "For `set_partition`: patterns `KEY` or `FILE:KEY` for the values that chats, events, commits and proposers may get. Null removes all."
                   anyOf: [{ type: array, maxItems: 100, items: { type: string, minLength: 1, maxLength: 500 } }, { type: string }, { type: "null" }]
                 only_values: { type: [boolean, "null"], description: "For `adopt`: records image tags and chart versions, and no accesses." }
                 is_one_person: { type: [boolean, "null"], description: "For `link`: confirms names that look like two persons." }
