@@ -3,9 +3,9 @@
 use std::cell::{OnceCell, RefCell};
 use std::collections::BTreeMap;
 
-use edits::{Edit, Format, Refusal};
+use edits::{Edit, Format, Refusal, Step};
 use model::decide::values::{Kept, Reader};
-use model::secrets::Patterns;
+use model::secrets::{Audience, Origin, Patterns, is_secret};
 use places::Places;
 use serde_json::Value;
 
@@ -19,6 +19,8 @@ pub struct File<'f> {
     pub format: Option<Format>,
     /// A bot writes it.
     pub is_generated: bool,
+    /// Who reads a plan with its values.
+    pub audience: Audience,
     reader: RefCell<Reader>,
     documents: OnceCell<Result<Vec<Value>, Refusal>>,
 }
@@ -28,7 +30,17 @@ pub type Files<'f> = BTreeMap<&'f str, Result<File<'f>, String>>;
 
 impl<'f> File<'f> {
     pub fn new(path: &'f str, text: &'f str, places: &'f Places, patterns: &'f Patterns, format: Option<Format>) -> Self {
-        Self { path, text, places, patterns, format, is_generated: false, reader: RefCell::default(), documents: OnceCell::new() }
+        Self {
+            path,
+            text,
+            places,
+            patterns,
+            format,
+            is_generated: false,
+            audience: Audience::Trusted,
+            reader: RefCell::default(),
+            documents: OnceCell::new(),
+        }
     }
 
     /// The same file with another text.
@@ -42,6 +54,12 @@ impl<'f> File<'f> {
     /// A secret gives only its digest.
     pub(crate) fn value(&self, place: &Edit) -> Kept {
         self.reader.borrow_mut().value(self.places, self.path, self.text, &self.with_format(place), self.patterns)
+    }
+
+    /// Whether a plan may quote this value, which is no known secret.
+    pub(crate) fn may_quote(&self, at: &[Step], value: &Value) -> bool {
+        self.audience == Audience::Trusted
+            || !is_secret(at, value, self.patterns.in_file(self.path, Origin::OutsideSecret).read_by(self.audience))
     }
 
     /// The value as the file has it. It may be a secret.

@@ -9,6 +9,7 @@ mod declared;
 mod doubts;
 mod files;
 mod guessed;
+mod hidden;
 mod layers;
 mod left;
 mod locks;

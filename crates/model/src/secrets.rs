@@ -2,8 +2,11 @@
 //!
 //! A secret is the data of a Kubernetes Secret, the value of a name such as `password`, or a text with credentials.
 //! The name of a Secret, a switch and a reference to a variable are no secrets. The team's [`Patterns`] overrule this guess.
+//!
+//! No such guess is complete. So a wide [`Audience`] gets a value only if `harmless.rs` knows it, or if the team has declared it plain.
 
 mod forms;
+mod harmless;
 mod kubernetes;
 mod line;
 mod names;
@@ -11,10 +14,13 @@ mod patterns;
 pub mod stored;
 mod text;
 
+use std::collections::BTreeSet;
+
 use edits::is_single;
 use edits::{Action, Edit, Format, Step};
 use serde_json::{Map, Value};
 
+pub use harmless::access_words;
 pub use kubernetes::{Origin, SecretPlaces};
 pub use line::{without_declared, without_secrets};
 use patterns::Declared;
@@ -27,12 +33,25 @@ const INTO_TEXT: &str = "|yaml";
 /// A text inside this many other texts is read only line by line.
 const NESTED_TEXTS_MAX: usize = 3;
 
-/// What is known about the file of a value. [`Patterns::in_file`] makes it.
+/// Who reads a value. Nobody reads a known secret.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Audience {
+    /// The chat, events, commit messages, merge requests, the permanent log, and callers who may only propose a change.
+    #[default]
+    Wide,
+    /// Muster's own history, and the callers whom the team trusts with the file.
+    Trusted,
+}
+
+/// What is known about the file of a value, and who reads the value. [`Patterns::in_file`] makes it.
 #[derive(Debug, Clone, Copy)]
 pub struct InFile<'f> {
     patterns: &'f Patterns,
     path: &'f str,
     origin: Origin,
+    audience: Audience,
+    /// Only for the entry of an access: the [`access_words`] of its batch.
+    access_words: Option<&'f BTreeSet<String>>,
 }
 
 impl InFile<'static> {
@@ -42,7 +61,17 @@ impl InFile<'static> {
     }
 }
 
-impl InFile<'_> {
+impl<'f> InFile<'f> {
+    #[must_use]
+    pub fn read_by(self, audience: Audience) -> Self {
+        Self { audience, ..self }
+    }
+
+    #[must_use]
+    pub fn in_entry_of(self, access_words: &'f BTreeSet<String>) -> Self {
+        Self { access_words: Some(access_words), ..self }
+    }
+
     /// Whether the value of a name in a line of text is secret.
     fn hides(self, name: &str, text: &str) -> bool {
         match self.declared_in_line(name) {
@@ -58,7 +87,7 @@ impl InFile<'_> {
     }
 }
 
-/// Whether the value at this place is a secret, or contains one.
+/// Whether the value at this place is a secret for its audience, or contains one.
 pub fn is_secret(at: &[Step], value: &Value, file: InFile<'_>) -> bool {
     shown(at, value, file) != *value
 }
@@ -98,7 +127,28 @@ fn place_of_member(at: &[Step], key: &str, pairs: &Map<String, Value>) -> Vec<St
     place
 }
 
+/// Decides whether a value may leave its file.
 fn shown_single(at: &[Step], value: &Value, file: InFile<'_>) -> Value {
+    let visible = without_known_secrets(at, value, file.read_by(Audience::Trusted));
+    if file.audience == Audience::Trusted {
+        return visible;
+    }
+    let is_allowed = match file.declared(at) {
+        Some(Declared::Plain) => !is_secret_despite_pattern(at, value, file),
+        _ => harmless::is_known(at, value, file),
+    };
+    if is_allowed && visible == *value { visible } else { NOT_SHOWN.into() }
+}
+
+/// A team that declares `env.*` plain has not thought of `env.DB_PASSWORD`, or of a token in `env.URL`.
+fn is_secret_despite_pattern(at: &[Step], value: &Value, file: InFile<'_>) -> bool {
+    if file.is_plain_by_name(at) {
+        return is_secret(&[], value, InFile::guessed(Origin::OutsideSecret));
+    }
+    is_secret(at, value, InFile::guessed(file.origin))
+}
+
+fn without_known_secrets(at: &[Step], value: &Value, file: InFile<'_>) -> Value {
     let is_plain = match file.declared(at) {
         Some(Declared::Secret) => return NOT_SHOWN.into(),
         Some(Declared::Plain) => true,

@@ -141,7 +141,8 @@ pub async fn asked_values(store: &Store, ids: &BTreeSet<&str>) -> Result<BTreeMa
     for asked in found.values_mut() {
         let Some(layout) = layouts.of(&asked.partition_key) else { continue };
         for value in &mut asked.values {
-            value.declared = layout.locate(&value.path, &value.key);
+            value.trusted.declared = layout.locate(&value.trusted.path, &value.trusted.key);
+            value.wide.declared.clone_from(&value.trusted.declared);
         }
     }
     Ok(found)

@@ -115,15 +115,19 @@ pub async fn beside(store: &Store, operations: &[&OperationId]) -> Result<Vec<Ma
 
 /// The marks of these requests and proposals.
 pub async fn of_ids(store: &Store, ids: &[&str]) -> Result<Vec<Mark>, StoreError> {
+    Ok(of_ids_with_patterns(store, ids).await?.0)
+}
+
+pub(crate) async fn of_ids_with_patterns(store: &Store, ids: &[&str]) -> Result<(Vec<Mark>, AllPatterns), StoreError> {
     without_secrets(store, store.rows(READ_MARKS_OF_IDS, (json!(ids).to_string(),)).await?).await
 }
 
 /// The marks in these files, on all branches.
 pub async fn of_paths(store: &Store, paths: &BTreeSet<&str>) -> Result<Vec<Mark>, StoreError> {
-    without_secrets(store, store.rows(READ_MARKS_OF_PATHS, (json!(paths).to_string(),)).await?).await
+    Ok(without_secrets(store, store.rows(READ_MARKS_OF_PATHS, (json!(paths).to_string(),)).await?).await?.0)
 }
 
-async fn without_secrets(store: &Store, mut marks: Vec<Mark>) -> Result<Vec<Mark>, StoreError> {
+async fn without_secrets(store: &Store, mut marks: Vec<Mark>) -> Result<(Vec<Mark>, AllPatterns), StoreError> {
     let all = AllPatterns::for_rows(store, &marks).await?;
     for Mark { path, partition_key, places, old_values, new_values, .. } in &mut marks {
         let patterns = all.of(partition_key.as_str());
@@ -131,7 +135,7 @@ async fn without_secrets(store: &Store, mut marks: Vec<Mark>) -> Result<Vec<Mark
             values.iter_mut().zip(places.iter().flatten()).for_each(|(value, place)| value.hide_secret(path, Some(place), patterns));
         }
     }
-    Ok(marks)
+    Ok((marks, all))
 }
 
 /// The holds in force, the oldest first.

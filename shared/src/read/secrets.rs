@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use model::secrets::{Patterns, stored};
+use model::secrets::{Audience, Patterns, stored};
 
 use crate::error::StoreError;
 use crate::store::Store;
@@ -34,11 +34,11 @@ impl AllPatterns {
 }
 
 /// Takes the secrets out of the messages of requests. Each comes with its partition.
-pub(crate) async fn hide_in_messages(store: &Store, mut messages: Vec<(&str, &mut String)>) -> Result<(), StoreError> {
+pub(crate) async fn hide_in_messages(store: &Store, mut messages: Vec<(&str, &mut String)>, audience: Audience) -> Result<(), StoreError> {
     messages.retain(|(_, message)| stored::quotes_value(message));
     let patterns = AllPatterns::for_rows(store, &messages).await?;
     for (partition, message) in messages {
-        *message = stored::rejection(message, patterns.of(partition));
+        *message = stored::rejection_for(message, patterns.of(partition), |_| audience);
     }
     Ok(())
 }

@@ -22,7 +22,7 @@ use crate::error::StoreError;
 use crate::read::secrets::AllPatterns;
 use crate::sql::sql;
 use crate::store::Store;
-pub use asked::{Asked, LISTED_MAX, of_requests};
+pub use asked::{Asked, AskedValue, LISTED_MAX, of_requests};
 
 /// `muster history` and a rollback read this many changes of a file.
 pub const HISTORY_MAX: u32 = 1_000;

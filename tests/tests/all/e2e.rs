@@ -2,7 +2,7 @@
 
 mod broken_pipeline;
 mod changes;
-mod failed_jobs;
+pub(crate) mod failed_jobs;
 mod migrations;
 mod outages;
 mod red_target;

@@ -99,6 +99,9 @@ impl<'p> Planner<'p> {
         for (number, reason) in refused {
             plans[number].1.refuse(reason);
         }
+        for (_, plan) in &mut plans {
+            super::hidden::withhold(plan, self.files);
+        }
         plans
     }
 

@@ -32,7 +32,12 @@ pub(super) fn read_version(place: &FileEdit, files: &Files<'_>) -> Result<Kept, 
         // A setting such as `pinDigest: true`.
         Kept::Value(Value::Bool(_)) => Ok(Kept::Missing),
         Kept::Value(value) if value.is_string() && value != "" && !is_literal(&value) => {
-            Err(format!("{named} is no version, but {}", edits::in_words(&value)))
+            let may_quote = matches!(files.get(place.path.as_str()), Some(Ok(file)) if file.may_quote(&place.edit.at, &value));
+            Err(if may_quote {
+                format!("{named} is no version, but {}", edits::in_words(&value))
+            } else {
+                format!("{named} is no version")
+            })
         }
         kept => Ok(kept),
     }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use edits::images::{ImageRef, KeyKind};
 use model::decide::values::stages::is_in;
+use model::secrets::NOT_SHOWN;
 
 use super::Direction;
 use super::pairs::version_in;
@@ -58,7 +59,9 @@ pub(super) fn unknown_versions(
             continue;
         }
 
-        let words = |side: &Candidate<'_>| Vec::from_iter(side.versions.iter().cloned()).join(", ");
+        let words = |side: &Candidate<'_>| {
+            if side.may_quote { Vec::from_iter(side.versions.iter().cloned()).join(", ") } else { NOT_SHOWN.to_owned() }
+        };
         let [new, old] = [new, old].map(|side| side.map_or_else(|| "not set".to_owned(), words));
         sentences.push(format!("{path} {key} is {old} in {to}, and {new} in {from}. Muster does not know it as a version"));
     }
@@ -77,6 +80,7 @@ struct Candidate<'c> {
     versions: BTreeSet<String>,
     /// The promotion handles each of them.
     is_known: bool,
+    may_quote: bool,
 }
 
 /// By their keys, which have `*` for the environment. A later file overrides an earlier one.
@@ -98,8 +102,9 @@ fn versions_in<'c>(
             }
 
             let slot = slot_of(&leaf.place(None));
-            let new = || Candidate { path, key: edits::place(leaf.at), versions: BTreeSet::new(), is_known: true };
+            let new = || Candidate { path, key: edits::place(leaf.at), versions: BTreeSet::new(), is_known: true, may_quote: true };
             let candidate = own.entry(with_stars(&slot, &[environment])).or_insert_with(new);
+            candidate.may_quote &= file.may_quote(leaf.at, &version.as_str().into());
             candidate.versions.insert(version);
             candidate.is_known &= leaf.is_reachable && known.contains(&(path.as_str(), slot));
         });

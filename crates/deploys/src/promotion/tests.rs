@@ -5,7 +5,7 @@ use model::decide::values::changed::Landed;
 use model::ids::{BatchId, OperationId, PartitionKey, TargetKey};
 use model::moment::Moment;
 use model::request::ChangedPlace;
-use model::secrets::Patterns;
+use model::secrets::{Audience, Patterns};
 use model::state::ApplyStatus;
 use places::Places;
 use serde_json::json;
@@ -52,6 +52,10 @@ fn place(key: &str) -> edits::Edit {
 
 /// The history knows the keys that `setup` finds, and these keys of jobs in the first file. Its values are outdated.
 fn plans(texts: &[(&str, &str)], of_jobs: &[&str]) -> Vec<(String, Plan)> {
+    plans_for(Audience::Trusted, texts, of_jobs)
+}
+
+fn plans_for(audience: Audience, texts: &[(&str, &str)], of_jobs: &[&str]) -> Vec<(String, Plan)> {
     let found = texts.iter().flat_map(|(path, text)| deployed::keys(path, text).into_iter().map(move |place| (*path, place)));
     let places =
         found.chain(of_jobs.iter().map(|key| (texts[0].0, place(key)))).chain([("envs/prod/other/values.yaml", place("image.tag"))]);
@@ -65,7 +69,8 @@ fn plans(texts: &[(&str, &str)], of_jobs: &[&str]) -> Vec<(String, Plan)> {
     let mut known = Known { keys: places.map(key).collect(), ..Known::default() };
 
     let layout = Places::of_path_template("access/{target_key}/{subject_id}.json");
-    let files: Files<'_> = texts.iter().map(|&(path, text)| (path, Ok(File::new(path, text, &layout, Patterns::NONE, None)))).collect();
+    let mut files: Files<'_> = texts.iter().map(|&(path, text)| (path, Ok(File::new(path, text, &layout, Patterns::NONE, None)))).collect();
+    files.values_mut().flatten().for_each(|file| file.audience = audience);
     known.read(&texts.iter().map(|(path, _)| (*path).to_owned()).collect(), &files);
     let table = Table::new(known);
     let services = select(&table, Selection::All, DIRECTION).unwrap();
@@ -76,6 +81,20 @@ fn in_words((name, plan): &(String, Plan)) -> String {
     let values = plan.values.iter().map(Copied::shown).map(|value| format!("{} {}", value.key, value.arrow()));
     let sentences = plan.reason.iter().chain(&plan.other_image).chain(&plan.notes).chain(&plan.left).cloned();
     format!("{name} {:?}: {}", plan.state, values.chain(sentences).collect::<Vec<_>>().join("; "))
+}
+
+#[test]
+fn a_plan_for_a_wide_audience_has_only_harmless_values() {
+    let planned =
+        |audience, source, destination| in_words(&plans_for(audience, &[(SOURCE, source), (DESTINATION, destination)], &["doorDigest"])[0]);
+    for (source, destination, expected) in [
+        ("image: {tag: v2}\nlicenseSha: 2FAKE", "image: {tag: v1}\nlicenseSha: 1FAKE", "cart Ready: image.tag v1 → v2; "),
+        ("image: {tag: v2}\ndoorDigest: 2FAKE", "image: {tag: v1}\ndoorDigest: 1FAKE", "cart Refused: Muster does not know that"),
+    ] {
+        let [wide, trusted] = [Audience::Wide, Audience::Trusted].map(|audience| planned(audience, source, destination));
+        assert!(wide.starts_with(expected) && !wide.contains("FAKE"), "{wide}");
+        assert!(trusted.starts_with("cart Ready") && trusted.contains("2FAKE"), "{trusted}");
+    }
 }
 
 #[test]

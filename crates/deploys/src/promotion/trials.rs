@@ -1,6 +1,7 @@
 //! Tries the edits of a plan, as a round would.
 
 use edits::Edit;
+use model::secrets::stored;
 
 use crate::file::File;
 
@@ -30,7 +31,9 @@ fn refusals_in_a_row(file: &File<'_>, trials: &[&Trial]) -> Vec<Option<String>> 
     let mut refusals = Vec::new();
     for ((trial, mistake), outcome) in trials.iter().zip(mistakes).zip(outcomes) {
         refusals.push(match (mistake, outcome) {
-            (Some(refusal), _) | (None, Err(refusal)) => Some(refusal.to_string()),
+            (Some(refusal), _) | (None, Err(refusal)) => {
+                Some(stored::rejection_for(&refusal.to_string(), file.patterns, |_| file.audience))
+            }
             // The number `1.1` does not replace `1.10`.
             (None, Ok(result)) if trial.must_change && !result.changed => {
                 Some(format!("{path} reads both versions as one number; put them in quotes"))

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::request::{EarlierFile, FileEdit, HASH_DIGITS, Writes, distinct_words, place_of};
-use crate::secrets::{InFile, Origin, Patterns, SecretPlaces, is_secret, shown, shown_entry};
+use crate::secrets::{Audience, InFile, Origin, Patterns, SecretPlaces, is_secret, shown, shown_entry};
 
 /// A longer value is not kept.
 const VALUE_BYTES_MAX: usize = 1_000;
@@ -78,11 +78,16 @@ impl Kept {
 
     /// For a value from the database, which may be older than a pattern, or than the present guess.
     pub fn hide_secret(&mut self, path: &str, place: Option<&Edit>, patterns: &Patterns) {
+        *self = self.read_by(Audience::Trusted, path, place, patterns);
+    }
+
+    /// Only the digest of a value that this audience may not read.
+    #[must_use]
+    pub fn read_by(&self, audience: Audience, path: &str, place: Option<&Edit>, patterns: &Patterns) -> Self {
         let at = place.map(|edit| edit.at.as_slice()).unwrap_or_default();
-        if let Self::Value(value) = self
-            && is_secret(at, value, patterns.in_file(path, Origin::Stored))
-        {
-            *self = Self::digest(value);
+        match self {
+            Self::Value(value) if is_secret(at, value, patterns.in_file(path, Origin::Stored).read_by(audience)) => Self::digest(value),
+            other => other.clone(),
         }
     }
 

@@ -9,6 +9,7 @@ mod table;
 use super::{Identity, Kind, Persons, Rule};
 use crate::ids::{PartitionKey, SubjectId, TargetKey};
 use crate::rules::stored::RuleSet;
+use crate::secrets::Audience;
 use crate::state::Action;
 pub use about::{About, ReviewParties};
 pub use missing_rule::only_for_operators;
@@ -57,6 +58,8 @@ impl<'c> Rights<'c> {
             Role::SenderWithoutRules => self.has(Role::CallerWithoutRules, about) && self.has(Role::Sender, about),
             Role::OperatorWithoutRules => self.has(Role::CallerWithoutRules, about) && caller.is_operator,
             Role::CallerOfRule => !self.open_rules(about).is_empty(),
+            Role::CallerWithoutApproval => self.file_rules(about).iter().any(|rule| self.changes_alone(rule)),
+            Role::WriterOfFile => self.file_rules(about).iter().any(|rule| self.changes_alone(rule) && rule.keys.is_empty()),
             Role::CallerOfHoldRule => self.open_rules(about).iter().any(|rule| rule.hold),
             Role::CallerOfRevokeRule => self.has_revoke_rule(about),
             Role::Holder => self.holds_alone(about),
@@ -71,7 +74,7 @@ impl<'c> Rights<'c> {
             Role::ApproverOfProposal => {
                 set.zip(about.rule).and_then(|(set, name)| set.rules.named(name)).is_some_and(|rule| rule.has_approver(caller))
             }
-            Role::ApproverOfFile => self.approved_rules(about).iter().any(|rule| is_for_file(rule, about)),
+            Role::ApproverOfFile => self.file_rules(about).iter().any(|rule| rule.has_approver(caller)),
             Role::ApproverOfHold => {
                 self.approved_rules(about).iter().any(|rule| self.allows_hold(rule, about) && rule.needed() == 1 && has_reason(rule, about))
             }
@@ -103,6 +106,11 @@ impl<'c> Rights<'c> {
 
     pub fn reads_values(&self, partition: &PartitionKey, target: &TargetKey, path: &str) -> bool {
         self.may(Act::ReadValue, &About::file(partition, target, path))
+    }
+
+    /// Which values the caller gets, if it may read the file. Any target counts, because all targets change the same file.
+    pub fn audience(&self, partition: &str, path: &str) -> Audience {
+        if self.may(Act::ReadAnyValue, &About::partition(partition).in_file(path)) { Audience::Trusted } else { Audience::Wide }
     }
 
     pub fn reads_all_of(&self, partition: &str) -> bool {
@@ -139,6 +147,17 @@ impl<'c> Rights<'c> {
     fn open_rules(&self, about: &About<'_>) -> Vec<&Rule> {
         let (Some(set), Some(action), Some(target)) = (self.set_of(about), about.action, about.target) else { return Vec::new() };
         set.rules.open_to(self.identity, action, target).filter(|rule| about.path.is_none_or(|path| rule.has_path(path))).collect()
+    }
+
+    /// The rules for the action and the file. Without a target, those of all targets.
+    fn file_rules(&self, about: &About<'_>) -> Vec<&Rule> {
+        let rules = self.set_of(about).into_iter().flat_map(|set| &set.rules.rules);
+        rules.filter(|rule| is_for_file(rule, about) && about.target.is_none_or(|target| rule.has_target(target))).collect()
+    }
+
+    /// `callers: owners` does not count, because it depends on a target.
+    fn changes_alone(&self, rule: &Rule) -> bool {
+        rule.needed() == 0 && !rule.break_glass && rule.callers.iter().any(|callers| callers.include(self.identity, || false))
     }
 
     /// The rules for the target that name the caller as an approver.

@@ -29,7 +29,8 @@ const ENTRY_MAPS: &str = "secretkeys keymapping existingsecret existingsecretkey
 /// Maps whose keys are services.
 const IMAGE_MAPS: &str = "images tags versions digests revisions";
 /// A name with one of these words can have a secret.
-const HINTS: &str = "key keys secret secrets token tokens password passwd pass pwd salt pepper seed cookie auth hmac jwt license creds pat";
+pub(super) const HINTS: &str =
+    "key keys secret secrets token tokens password passwd pass pwd salt pepper seed cookie auth hmac jwt license creds pat";
 /// A key of these kinds is no secret.
 const OPEN_KINDS: &str =
     "public pub publishable site cache sort partition routing idempotency object topology label checksum fingerprint kms";
@@ -46,12 +47,12 @@ const SETTINGS: &str = "name namespace user username id ref path file type kind 
 /// How a value begins that only says where the secret is.
 const POINTERS: &str = "arn:aws vault: ref+ op:// var. local. /run/secrets/ /var/run/secrets/ /etc/ /opt/ /mnt/ /vault/";
 
-fn is_one_of(list: &str, word: &str) -> bool {
+pub(super) fn is_one_of(list: &str, word: &str) -> bool {
     list.split(' ').any(|known| known == word)
 }
 
 /// In lower case, and without digits: `dbPassword2` and `DB_PASSWORD` have the same words.
-fn words(name: &str) -> Vec<String> {
+pub(super) fn words(name: &str) -> Vec<String> {
     let mut spaced = String::new();
     let mut follows_small = false;
     for letter in name.chars() {

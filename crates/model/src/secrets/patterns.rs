@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use edits::Step;
 use serde::{Deserialize, Serialize};
 
-use super::{InFile, Origin, enters_text};
+use super::{Audience, InFile, Origin, enters_text};
 use crate::input_error::InputError;
 use crate::paths::Move;
 use crate::rules::Pattern;
@@ -34,8 +34,9 @@ impl Patterns {
     /// Only the guess decides.
     pub const NONE: &'static Self = &Self { secret: Vec::new(), plain: Vec::new() };
 
+    /// For a trusted audience. [`InFile::read_by`] names another one.
     pub fn in_file<'f>(&'f self, path: &'f str, origin: Origin) -> InFile<'f> {
-        InFile { patterns: self, path, origin }
+        InFile { patterns: self, path, origin, audience: Audience::Trusted, access_words: None }
     }
 
     /// The patterns of a branch after a partition with the `other` ones has joined it. No secret pattern is lost.
@@ -104,8 +105,14 @@ impl InFile<'_> {
         if self.keys(&self.patterns.secret).any(|key| is_inside(&key)) {
             return Some(Declared::Secret);
         }
-        let is_end = |key: &[Pattern]| spellings.iter().any(|names| names.windows(key.len()).next_back().is_some_and(|end| fits(key, end)));
-        self.keys(&self.patterns.plain).any(|key| is_end(&key)).then_some(Declared::Plain)
+        self.keys(&self.patterns.plain).any(|key| is_end(&key, &spellings)).then_some(Declared::Plain)
+    }
+
+    /// Whether a plain pattern without a wildcard in its last name matches.
+    pub(super) fn is_plain_by_name(self, at: &[Step]) -> bool {
+        let spellings = spellings(at);
+        let has_name = |key: &[Pattern]| key.iter().rfind(|part| part.as_str() != "value").is_some_and(|last| !last.as_str().contains('*'));
+        self.keys(&self.patterns.plain).any(|key| has_name(&key) && is_end(&key, &spellings))
     }
 
     /// For a name in a line of text. The keys above it are unknown, so the last part of a secret key is enough.
@@ -194,6 +201,10 @@ fn spellings(at: &[Step]) -> Vec<Vec<&str>> {
     }
     let of_item = with_items.strip_suffix(&["value"]).map(<[&str]>::to_vec);
     [keys, with_items].into_iter().chain(of_item).collect()
+}
+
+fn is_end(key: &[Pattern], spellings: &[Vec<&str>]) -> bool {
+    spellings.iter().any(|names| names.windows(key.len()).next_back().is_some_and(|end| fits(key, end)))
 }
 
 fn fits(key: &[Pattern], names: &[&str]) -> bool {

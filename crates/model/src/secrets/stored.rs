@@ -1,9 +1,9 @@
-//! Hides secrets in sentences when they are read. They may be older than a pattern, or than the present guess.
+//! Hides secrets in sentences and names when they are read. They may be older than a pattern, or were written for another audience.
 
 use edits::Step;
 use serde_json::{Map, Value};
 
-use super::{InFile, NOT_SHOWN, Origin, Patterns, is_secret};
+use super::{Audience, InFile, NOT_SHOWN, Origin, Patterns, is_secret};
 
 /// The words before, between and after the values that a rejection quotes. Releases up to 0.3.0 have stored them, so they stay.
 const REJECTIONS: &[(&str, &str, &str)] = &[
@@ -23,6 +23,9 @@ const REJECTIONS: &[(&str, &str, &str)] = &[
     one_value(": this cannot be written there: ", " is no entry that can stand"),
     one_value(END_OF_PLACE, " would replace the whole image"),
 ];
+
+/// What a rejection says in the place of a value.
+const PLACEHOLDERS: [&str; 3] = ["absent", "another one (not shown)", "the given one (not shown)"];
 
 /// A value that directly follows its place has no colon.
 const END_OF_PLACE: &str = ": ";
@@ -65,17 +68,28 @@ pub fn changes(line: &str, patterns: &Patterns) -> String {
 
 /// A message such as `apps/shop.yaml: db.password: the value is x, not y as "was" says`.
 pub fn rejection(message: &str, patterns: &Patterns) -> String {
+    rejection_for(message, patterns, |_| Audience::Trusted)
+}
+
+/// As [`rejection`]. `audience_of` gets the path that the message names.
+pub fn rejection_for(message: &str, patterns: &Patterns, audience_of: impl Fn(&str) -> Audience) -> String {
     // A value can contain the words of another sentence, so the first match is not enough.
-    REJECTIONS.iter().fold(message.to_owned(), |message, words| hidden(&message, *words, patterns).unwrap_or(message))
+    REJECTIONS.iter().fold(message.to_owned(), |message, words| hidden(&message, *words, patterns, &audience_of).unwrap_or(message))
 }
 
 /// `None`: the message does not have these words.
-fn hidden(message: &str, (before, between, after): (&str, &str, &str), patterns: &Patterns) -> Option<String> {
+fn hidden(
+    message: &str,
+    (before, between, after): (&str, &str, &str),
+    patterns: &Patterns,
+    audience_of: &dyn Fn(&str) -> Audience,
+) -> Option<String> {
     let (start, end) = message.rsplit_once(after)?;
     let (place, values) = if before == END_OF_PLACE { start.rsplit_once(before) } else { start.split_once(before) }?;
     let at = steps(place);
-    let file = patterns.in_file(place.rsplit(": ").nth(1).unwrap_or(place), Origin::Stored);
-    let is_placeholder = |value: &str| after.is_empty() && value == "NUMBER";
+    let path = place.rsplit(": ").nth(1).unwrap_or(place);
+    let file = patterns.in_file(path, Origin::Stored).read_by(audience_of(path));
+    let is_placeholder = |value: &str| after.is_empty() && value == "NUMBER" || PLACEHOLDERS.contains(&value);
     let values: Vec<&str> =
         values.split(between).map(|value| if !is_placeholder(value) && has_secret(&at, value, file) { NOT_SHOWN } else { value }).collect();
     Some([place, before, values.join(between).as_str(), after, end].concat())
@@ -87,7 +101,44 @@ pub fn quotes_value(message: &str) -> bool {
 }
 
 fn has_secret(at: &[Step], words: &str, file: InFile<'_>) -> bool {
-    !words.contains(NOT_SHOWN) && is_secret(at, &serde_json::from_str(words).unwrap_or_else(|_| Value::from(words)), file)
+    if file.audience == Audience::Trusted && words.contains(NOT_SHOWN) {
+        return false;
+    }
+    let words = words.strip_prefix("the text ").unwrap_or(words);
+    // A commit such as `1234e56` would be read as a number.
+    let value = serde_json::from_str::<Value>(words).ok().filter(|value| !value.is_number());
+    is_secret(at, &value.unwrap_or_else(|| Value::from(words)), file)
+}
+
+/// The subject of a change for a wide audience. It can name items of lists: `a.yaml:image.tag,hosts[db],b.yaml:tag`.
+pub fn subject(subject: &str, patterns: &Patterns) -> String {
+    let mut path = None;
+    let mut parts = Vec::new();
+    for part in split(subject, ',') {
+        let start = part.split('[').next().and_then(|names| names.find(':')).map_or(0, |colon| colon + 1);
+        let (file, own) = part.split_at(start);
+        if !file.is_empty() {
+            path = file.split(['#', ':']).next();
+        }
+        parts.push(path.map_or_else(|| part.to_owned(), |path| format!("{file}{}", key(own, path, patterns))));
+    }
+    parts.join(",")
+}
+
+/// The name of a key for a wide audience. That of an item has its value: `hosts[db]`.
+pub fn key(name: &str, path: &str, patterns: &Patterns) -> String {
+    let last = split(name, '.').pop().unwrap_or_default();
+    let Some((_, item)) = last.split_once('[') else { return name.to_owned() };
+    let list = &name[..name.len() - item.len() - 1];
+    // A long subject is cut.
+    let item = item.strip_suffix(']').unwrap_or(item);
+
+    let is_selector = ["name=", "{name: "].iter().any(|start| item.starts_with(start)) && !item.contains([',', '[']);
+    let at = [steps(list), vec![Step::Item(Map::new())]].concat();
+    if is_selector || !has_secret(&at, item, patterns.in_file(path, Origin::Stored).read_by(Audience::Wide)) {
+        return name.to_owned();
+    }
+    format!("{list}[{NOT_SHOWN}]")
 }
 
 /// Reads the place at the end of a text, such as `env[name=DB_PASSWORD].value`.

@@ -19,7 +19,7 @@ use shared::read::settle::requesters::Requested;
 use super::message::with_short_hashes;
 use super::open::trailer;
 use values::Described;
-pub(super) use values::Values;
+pub(super) use values::{Values, words_of_accesses};
 
 /// Most files and request ids that are listed; the rest is counted.
 const NAMED_MAX: usize = 100;

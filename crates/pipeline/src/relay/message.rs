@@ -6,6 +6,7 @@ use model::decide::claim::render::Members;
 use model::decide::claim::words::asked_from;
 use model::decide::values::secrets::SecretFiles;
 use model::message::{Message, Values, message, wrapped};
+use model::secrets::Audience;
 use model::state::Action;
 use shared::StoreError;
 use shared::read::claim::changes::changes;
@@ -28,7 +29,12 @@ const SHORT_HASH_DIGITS: usize = 12;
 /// The message lists the values that changes set, and the revokes: a revert of the commit would restore these accesses. `usual` is the
 /// title if the partition has no template, and the values do not fit into a title.
 pub(super) fn text(batch: &Batch, requested: &[Requested], changes: &Members, secrets: &SecretFiles, usual: String) -> Message {
-    let lines = asked_from(changes.iter().map(|(_, change)| change), |_, file| secrets.origin(&file.path, &file.edit), &batch.secrets);
+    let lines = asked_from(
+        changes.iter().map(|(_, change)| change),
+        |_, file| secrets.origin(&file.path, &file.edit),
+        &batch.secrets,
+        Audience::Wide,
+    );
     let named = if requested.iter().all(|one| one.action == Action::Change) { lines.as_slice() } else { &[] };
     let mut text = match &batch.message_template {
         None => Message::titled(summaries(named, "Change").into_iter().next().unwrap_or(usual)),

@@ -21,7 +21,7 @@ use shared::transactions::settle::record_merge_request::{RecordMergeRequest, Rec
 use shared::transactions::settle::record_render::{RecordRender, RecordRenderOutcome};
 use shared::transactions::settle::succeed::{ALREADY_APPLIED, Missing, Succeed};
 
-use super::description::{Values, description};
+use super::description::{Values, description, words_of_accesses};
 use super::{Draft, DraftScope, EffectError, Effected, Performed, Relay, begin_fail, message, old_paths, project_of, signature};
 use crate::branch::{self, Followed};
 use crate::contents::base;
@@ -81,9 +81,10 @@ impl Relay {
             let _ = self.store.run(&transaction).await?;
             return Ok(Performed::Done);
         }
-        let secrets = SecretFiles::of_batch(&members, &base, &rendered.files, &batch.secrets);
-        let changes = words(&rendered.files, &secrets);
         let requested = requested(&self.store, batch.id).await?;
+        let access_words = words_of_accesses(&batch.layout, &requested, &members);
+        let secrets = SecretFiles::of_batch(&members, &base, &rendered.files, &batch.secrets).with_access_words(access_words);
+        let changes = words(&rendered.files, &secrets);
         let usual = format!("Muster: {} for {}", message::counted(&requested), batch.partition);
         let value_changes = message::value_changes(&self.store, &requested).await?;
         let message = message::text(&batch, &requested, &value_changes, &secrets, usual);

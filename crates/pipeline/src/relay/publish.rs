@@ -3,10 +3,12 @@
 use std::collections::BTreeSet;
 
 use model::ids::{BatchId, OperationId, Principal};
+use model::secrets::stored;
 use model::state::OperationStatus;
 use serde_json::{Map, Value, json};
 use shared::StoreError;
 use shared::read::access::access_list::expired_grants;
+use shared::read::secrets::AllPatterns;
 use shared::read::settle::events::{self, BatchNow, RequestNow};
 use shared::store::Store;
 use shared::transactions::deliveries::Delivery;
@@ -42,10 +44,17 @@ pub(super) async fn publish(
     let mentions = mentions::read(store, &events, &approvals).await?;
     let repositories = events::repositories(store).await?;
     let has_several = repositories.values().map(|name| name.to_lowercase()).collect::<BTreeSet<_>>().len() > 1;
+    let with_items: Vec<&str> = events.iter().filter_map(subject_with_items).collect();
+    let patterns = AllPatterns::for_rows(store, &with_items).await?;
     let body_of = |event: &Delivery| {
         let request = event.operation.as_ref().and_then(|id| requests.get(id));
         let mut members = approvals.members(event);
-        members.push(("values", json!(change_of(event).and_then(|id| values.get(id)).map(|asked| &asked.values))));
+        if let Some(asked) = change_of(event).and_then(|id| values.get(id)) {
+            members.push(("values", asked.values.iter().map(|value| json!(value.wide)).collect()));
+        }
+        if let Some(subject) = subject_with_items(event) {
+            members.push(("subject_id", stored::subject(subject, patterns.of(event.partition.as_str())).into()));
+        }
         members.push(("mention", json!(mentions.get(&event.key))));
         let kind = event.payload["type"].as_str().unwrap_or_default();
         if kind.starts_with("request.") {
@@ -77,6 +86,12 @@ fn change_of(event: &Delivery) -> Option<&str> {
         return None;
     }
     event.payload["operation_id"].as_str().or_else(|| event.payload["proposal_id"].as_str())
+}
+
+/// The subject of a change, if it may have the item of a list.
+fn subject_with_items(event: &Delivery) -> Option<&str> {
+    change_of(event)?;
+    event.payload["subject_id"].as_str().filter(|subject| subject.contains('['))
 }
 
 /// `{"v":1,"id","type","at","partition",…}`, as docs/events.schema.json describes it: members without a value are left out.

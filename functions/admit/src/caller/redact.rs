@@ -8,9 +8,11 @@ use api::requests::{Details, Origin, RequestAnswer};
 use api::{Behind, FailedJob, Paused, StatusView};
 use model::ids::TargetKey;
 use model::request::Change;
+use model::secrets::{Audience, Patterns, stored};
 use model::state::{Action, OperationStatus};
 use shared::read::access::access_list::{AccessView, EarlierGrants};
 use shared::read::admit::requests::{self, RequestView};
+use shared::read::values::Asked;
 use shared::transactions::admit::AdmitOutcome;
 use shared::transactions::settle::fail::FORGE_CODES;
 
@@ -72,7 +74,13 @@ pub(crate) fn behind(sight: &Sight<'_>, mut all: Vec<Behind>) -> Vec<Behind> {
 
 /// A grant that changes an access keeps the attributes that it leaves out. A revoke undoes the changes of a grant. So both contain data
 /// of the access that their requester did not send.
-pub(crate) fn request(sight: &Sight<'_>, request: RequestView, mut details: Details) -> RequestAnswer {
+pub(crate) fn request(sight: &Sight<'_>, mut request: RequestView, mut details: Details) -> RequestAnswer {
+    if request.action == Action::Change {
+        // The cause of a rejection can quote the file's value.
+        let audience_of = |path: &str| sight.audience(&request.partition, path);
+        request.message = request.message.as_deref().map(|message| stored::rejection_for(message, Patterns::NONE, audience_of));
+    }
+
     let may_withdraw =
         (!request.status.is_terminal() || request.may_return) && crate::routes::follow::requests::may_withdraw(sight, &request).is_ok();
     if sight.may(Act::ReadAccess, &request.about()) {
@@ -108,34 +116,56 @@ pub(crate) fn hides_change(sight: &Sight<'_>, about: About<'_>, change: &Change)
     change.sets_values() && paths.any(|path| !sight.may(Act::ReadSentValue, &about.in_file(path)))
 }
 
-pub(crate) fn values_of_request(sight: &Sight<'_>, request: &mut RequestAnswer) {
+/// A job can print any value of the files that it checks.
+pub(crate) fn job_errors(sight: &Sight<'_>, partition: &str, change: &Change, job: &mut FailedJob) {
+    let may_read = |path: &str| sight.may(Act::ReadJobErrors, &About::partition(partition).in_file(path));
+    if change.sets_values() && !change.writes().paths().into_iter().all(may_read) {
+        job.lines.clear();
+    }
+}
+
+pub(crate) fn values_of_request(sight: &Sight<'_>, request: &mut RequestAnswer, asked: &Asked) {
     let about = About { requested_by: Some(&request.requested_by), ..About::partition(&request.partition) };
-    // The cause of a rejection can quote the file's value.
-    if hide_values(sight, about, &request.target_key, &mut request.values) {
+    request.values = values(sight, about, &request.target_key, asked);
+    if request.values.len() < asked.values.len() {
         request.message = None;
     }
 }
 
-pub(crate) fn values_of_proposal(sight: &Sight<'_>, proposal: &mut ProposalAnswer) {
+pub(crate) fn values_of_proposal(sight: &Sight<'_>, proposal: &mut ProposalAnswer, asked: &Asked) {
     let about = About { requested_by: Some(&proposal.requested_by), rule: Some(&proposal.rule), ..About::partition(&proposal.partition) };
-    if hide_values(sight, about, &proposal.target_key, &mut proposal.values) {
+    proposal.values = values(sight, about, &proposal.target_key, asked);
+    if proposal.values.len() < asked.values.len() {
         proposal.message = None;
     }
 }
 
-/// Returns whether it has removed a whole entry.
-pub(crate) fn hide_values(sight: &Sight<'_>, about: About<'_>, target: &str, values: &mut Vec<ChangedValue>) -> bool {
+/// The values of a change, as far as the caller may read them.
+pub(crate) fn values(sight: &Sight<'_>, about: About<'_>, target: &str, asked: &Asked) -> Vec<ChangedValue> {
     let target = TargetKey::parse(target).ok();
     let about = About { target: target.as_ref(), ..about };
-    let all = values.len();
-    values.retain(|value| sight.may(Act::ReadSentValue, &about.in_file(&value.path)));
-    for value in values.iter_mut() {
-        if !sight.may(Act::ReadValue, &about.in_file(&value.path)) {
-            value.old = None;
-            value.old_since = None;
+
+    let mut values = Vec::new();
+    for value in &asked.values {
+        let path = value.trusted.path.as_str();
+        let reads_sent = sight.may(Act::ReadSentValue, &about.in_file(path));
+        let reads_file = sight.may(Act::ReadValue, &about.in_file(path));
+        if !reads_sent && !reads_file {
+            continue;
         }
+
+        let mut shown = match sight.audience(about.partition.unwrap_or_default(), path) {
+            Audience::Trusted => value.trusted.clone(),
+            Audience::Wide if reads_sent && !asked.is_rendered => ChangedValue { new: value.trusted.new.clone(), ..value.wide.clone() },
+            Audience::Wide => value.wide.clone(),
+        };
+        if !reads_file {
+            shown.old = None;
+            shown.old_since = None;
+        }
+        values.push(shown);
     }
-    values.len() < all
+    values
 }
 
 /// As [`request`], for the access that such a grant has changed.

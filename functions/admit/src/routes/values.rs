@@ -8,12 +8,12 @@ mod list;
 pub(crate) mod rollback;
 mod service;
 mod tables;
+mod view;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::apply::Apply;
 use api::deploys::{HoldOfValue, PresentValue, WaitingValue};
-use model::decide::values::Kept;
 use model::decide::values::changed::Landed;
 use model::decide::values::order::{Mark, Stage};
 use model::ids::OperationId;
@@ -25,6 +25,7 @@ use shared::store::Store;
 use crate::caller::sight::{About, Act, Sight};
 use crate::web::query::Query;
 pub(crate) use list::list;
+use view::View;
 
 /// The number of entries on the pages before.
 fn cursor(query: &mut Query) -> usize {
@@ -54,7 +55,9 @@ impl Open {
         Ok(Self { waiting, failed, holds: marks::holds(store).await?, applies })
     }
 
-    fn shown(&self, sight: &Sight<'_>, branches: &Branches, landed: &Landed) -> PresentValue {
+    fn shown(&self, view: &View<'_>, branches: &Branches, landed: &Landed) -> PresentValue {
+        let sight = view.sight;
+        let readable = view.change(landed);
         let is_in_file = |mark: &&Mark| mark.path == landed.path && branches.of(&mark.partition_key) == branches.of(&landed.partition_key);
         let touches = |mark: &&Mark| mark.touches_value(landed);
         let is_newest = |failed: &&Mark| match landed.operation_id {
@@ -66,16 +69,16 @@ impl Open {
             WaitingValue {
                 id: mark.operation_id.to_string(),
                 is_proposal: mark.stage() == Stage::Proposed,
-                value: at.and_then(|at| mark.new_values.get(at)).and_then(Kept::in_words),
+                value: at.and_then(|at| mark.new_values.get(at)).and_then(|value| view.value_for(landed, value).in_words()),
                 by: if mark.asked_by.is_empty() { mark.principal.to_string() } else { mark.asked_by.clone() },
             }
         };
         PresentValue {
             path: landed.path.clone(),
-            key: landed.key.clone(),
+            key: readable.key.clone(),
             target_key: landed.target_key.to_string(),
             partition: landed.partition_key.to_string(),
-            value: landed.new.in_words(),
+            value: readable.new.in_words(),
             operation_id: landed.operation_id.as_ref().map(ToString::to_string).unwrap_or_default(),
             commit: if landed.operation_id.is_none() { landed.merge_sha.clone() } else { None },
             since: landed.merged_at.to_rfc3339(),
@@ -85,7 +88,7 @@ impl Open {
             holds: self.holds.iter().filter(is_in_file).filter(touches).map(|hold| self.hold(sight, hold, landed)).collect(),
             may_hold: sight.may(Act::AskForHold, &About::file(&landed.partition_key, &landed.target_key, &landed.path)),
             apply: self.apply(landed),
-            rolled_back_from: if landed.is_hold && !landed.changes_nothing() { landed.old.in_words() } else { None },
+            rolled_back_from: if landed.is_hold && !landed.changes_nothing() { readable.old.in_words() } else { None },
             ..PresentValue::default()
         }
     }

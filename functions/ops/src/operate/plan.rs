@@ -10,6 +10,7 @@ use model::decide::claim::words::{asked, words};
 use model::decide::values::secrets::SecretFiles;
 use model::ids::{BatchId, OperationId, PartitionKey};
 use model::request::Change;
+use model::secrets::Audience;
 use pipeline::forge::ProjectRef;
 use pipeline::relay::{Draft, DraftScope, EffectError, Relay};
 use shared::read::claim::changes;
@@ -104,7 +105,7 @@ async fn changes(relay: &Relay, plan: &Plan, mut members: Members) -> Result<Opt
         gives_up: false,
     };
     let Draft { base, rendered, .. } = Box::pin(relay.draft(&scope, &start_sha, &mut members)).await?;
-    let secrets = SecretFiles::of_batch(&members, &base, &rendered.files, &settings.secrets);
+    let secrets = SecretFiles::of_batch(&members, &base, &rendered.files, &settings.secrets).read_by(Audience::Trusted);
     Ok(Some(PlannedChanges::Rendered(summary(start_sha, &rendered, &secrets))))
 }
 

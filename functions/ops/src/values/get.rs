@@ -10,7 +10,7 @@ use model::paths;
 use model::request::{Change, FileEdit, Writes};
 use model::rules::Identity;
 use model::rules::rights::{About, Act, Rights};
-use model::secrets::{Origin, Patterns, is_secret};
+use model::secrets::{Audience, Origin, Patterns, is_secret};
 use model::state::Action;
 use pipeline::contents::base;
 use pipeline::forge::ProjectRef;
@@ -41,10 +41,11 @@ pub async fn value(relay: &Relay, mut fields: Fields, caller: Option<&Identity>)
     let file = file.map_err(|error| fields.all_wrong([error])).ok();
     let (target, file) = fields.checked(target.zip(file))?;
     let path = &file.path;
-    let found = match readable_partition(&relay.store, caller, &target, &[(path, Some(&file.edit))]).await? {
-        Ok(found) => found,
+    let readable = match readable_partition(&relay.store, caller, &target, &[(path, Some(&file.edit))]).await? {
+        Ok(readable) => readable,
         Err(refusal) => return Ok(refusal),
     };
+    let found = &readable.partition;
     let project = ProjectRef::of(&found.settings);
     let places = found.settings.places();
     let members = vec![(OperationId::new(), Change::of(Action::Change, Writes::of_edits(vec![file.clone()])))];
@@ -68,7 +69,7 @@ pub async fn value(relay: &Relay, mut fields: Fields, caller: Option<&Identity>)
         // A refusal names the commit, too.
         Ok((head, Some(Ok(text)))) => {
             let is_generated = paths::is_generated(path, &found.settings.generated_paths);
-            shown(&file, &text, &head, &secrets, is_generated).with("commit", head.into())
+            shown(&file, &text, &head, &secrets, readable.audience(path), is_generated).with("commit", head.into())
         }
         Ok((_, Some(Err(why)))) => refused(NoValue::Unreadable, format!("{path}: {why}")),
         Ok((_, None)) => match moves::away_from(&relay.store, &project.path, &project.target_branch, path).await? {
@@ -96,13 +97,26 @@ fn wrong_place(edit: &Value, why: String) -> InputError {
     }
 }
 
+/// A partition, and the caller who reads in it.
+pub struct Readable<'c> {
+    pub partition: Partition,
+    /// `None`: an operator.
+    pub rights: Option<Rights<'c>>,
+}
+
+impl Readable<'_> {
+    pub fn audience(&self, path: &str) -> Audience {
+        self.rights.as_ref().map_or(Audience::Trusted, |rights| rights.audience(self.partition.key.as_str(), path))
+    }
+}
+
 /// The partition of these files, or the refusal if the caller may not read one of the places.
-pub async fn readable_partition(
+pub async fn readable_partition<'c>(
     store: &Store,
-    caller: Option<&Identity>,
+    caller: Option<&'c Identity>,
     target: &TargetKey,
     places: &[(&str, Option<&edits::Edit>)],
-) -> Answered<Result<Partition, OpsAnswer>> {
+) -> Answered<Result<Readable<'c>, OpsAnswer>> {
     let target = spellings::target(store, target).await?;
     let Some(home) = targets::home(store, &target).await? else {
         return Ok(Err(refused(NoValue::NotFound, format!("there is no target {target}"))));
@@ -116,7 +130,7 @@ pub async fn readable_partition(
     if let Some(path) = files.iter().find(|path| found.settings.closed || !paths::is_allowed(path, &found.settings.allowed_prefixes)) {
         return Ok(Err(refused(NoValue::Forbidden, format!("{path} lies outside the folders that requests for {target} may change"))));
     }
-    let Some(caller) = caller else { return Ok(Ok(found)) };
+    let Some(caller) = caller else { return Ok(Ok(Readable { partition: found, rights: None })) };
     let rights = Rights::new(caller, rule_sets(store).await?);
     for &(path, edit) in places {
         let (act, why) = if edit.is_some() && found.settings.places().touches_access(path, edit) {
@@ -128,14 +142,34 @@ pub async fn readable_partition(
             return Ok(Err(refused(NoValue::Forbidden, format!("{} may not read this value of {path}: {why}", caller.name()))));
         }
     }
-    Ok(Ok(found))
+    Ok(Ok(Readable { partition: found, rights: Some(rights) }))
 }
 
-fn shown(FileEdit { path, edit }: &FileEdit, text: &str, commit: &str, patterns: &Patterns, is_generated: bool) -> OpsAnswer {
+fn shown(
+    FileEdit { path, edit }: &FileEdit,
+    text: &str,
+    commit: &str,
+    patterns: &Patterns,
+    audience: Audience,
+    is_generated: bool,
+) -> OpsAnswer {
     let place = format!("{path}: {}", edits::place(&edit.at));
     let origin = Origin::of_file(path, text, edit, patterns);
     let file = patterns.in_file(path, origin);
-    match edits::value_at(path, text, edit).map(|found| found.map(|value| edits::written(&value).map(Value::from).unwrap_or(value))) {
+    let found = edits::value_at(path, text, edit).map(|found| found.map(|value| edits::written(&value).map(Value::from).unwrap_or(value)));
+
+    let is_hidden = match &found {
+        Ok(Some(value)) if is_single(value) && !value.is_null() => is_secret(&edit.at, value, file.read_by(audience)),
+        // Another answer would tell whether the selector has guessed a value, or its beginning.
+        _ => edit.at.iter().any(selects_by_value),
+    };
+    if audience == Audience::Wide && is_hidden {
+        let why = "you may only read versions, images, digests, booleans and small numbers in this file; read the value with Git, \
+                   or ask an operator to declare the key with `muster partition set --plain`, unless it is secret";
+        return refused(NoValue::Forbidden, format!("{place}: {why}"));
+    }
+
+    match found {
         Ok(Some(value)) if (is_single(&value) || origin == Origin::InSecret) && is_secret(&edit.at, &value, file) => {
             refused(NoValue::Forbidden, format!("{place}: the value is secret or encrypted, so Muster does not show it; read it with Git"))
         }
@@ -144,6 +178,10 @@ fn shown(FileEdit { path, edit }: &FileEdit, text: &str, commit: &str, patterns:
         Ok(Some(value)) => OpsAnswer::done(&FoundValue { value, commit: commit.to_owned(), is_generated }),
         Err(refusal) => refused(NoValue::Unreadable, refusal),
     }
+}
+
+fn selects_by_value(step: &edits::Step) -> bool {
+    matches!(step, edits::Step::Item(pairs) if pairs.keys().any(|key| key != "name"))
 }
 
 pub fn refused(code: NoValue, reason: impl std::fmt::Display) -> OpsAnswer {

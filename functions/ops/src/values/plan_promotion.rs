@@ -286,6 +286,7 @@ fn plans(
                 let format = known.layout.as_ref().and_then(|layout| layout.format_of(path));
                 let mut file = File::new(path, text, &places[&partition.key], &partition.settings.secrets, format);
                 file.is_generated = is_generated(path, &partition.settings.generated_paths);
+                file.audience = reach.audience(partition, path);
                 Ok(file)
             }
         };

@@ -11,9 +11,9 @@ use deploys::markers::flux_warning;
 use model::ids::{OperationId, TargetKey};
 use model::input_error::InputError;
 use model::paths::{check_path, is_allowed, is_generated};
-use model::request::{Change, Request, exact_json, place_of};
+use model::request::{Change, FileEdit, Request, exact_json, place_of};
 use model::rules::Identity;
-use model::rules::rights::Rights;
+use model::secrets::{Origin, shown_edit, stored};
 use pipeline::branch::values::earlier::{self, Wanted};
 use pipeline::branch::values::image_names::{self, ImageNames};
 use pipeline::contents::first_rendering;
@@ -22,12 +22,11 @@ use pipeline::relay::{DraftScope, EffectError, Relay};
 use pipeline::service_layouts::ServiceLayouts;
 use serde_json::json;
 use shared::read::partitions::{self, Partition};
-use shared::read::rules::rule_sets;
 use shared::read::values::{Present, read_files};
 
 use crate::answer::{Answered, Halt, OpsAnswer};
 use crate::fields::Fields;
-use crate::values::get::{readable_partition, refused};
+use crate::values::get::{Readable, readable_partition, refused};
 
 /// `caller` is `None` for an operator.
 pub async fn run(relay: &Relay, mut fields: Fields, caller: Option<&Identity>) -> Answered {
@@ -43,26 +42,46 @@ pub async fn run(relay: &Relay, mut fields: Fields, caller: Option<&Identity>) -
     let target = fields.checked(target)?;
     let mut places = Vec::from_iter(path.as_deref().map(|path| (path, place.as_ref())));
     places.extend(change.iter().flat_map(Change::edits).map(|file| (file.path.as_str(), Some(&file.edit))));
-    let partition = match readable_partition(&relay.store, caller, &target, &places).await? {
-        Ok(partition) => partition,
+    let readable = match readable_partition(&relay.store, caller, &target, &places).await? {
+        Ok(readable) => readable,
         Err(refusal) => return Ok(refusal),
     };
+    let partition = &readable.partition;
+    if let Some(file) = change.iter().flat_map(Change::edits).find(|file| has_hidden_value(&readable, file)) {
+        let why = format!("the change has a value of {} that you may not read; send it as GET /values/rollback gives it", file.path);
+        return Ok(refused(NoValue::Forbidden, why));
+    }
 
     // The result tells whether the change has the value that such a file had.
-    if let (Some(caller), Some(change)) = (caller, change.as_ref().filter(|change| !change.read_paths().is_empty())) {
-        let rights = Rights::new(caller, rule_sets(&relay.store).await?);
-        if let Some(path) = read_files::first_forbidden(&relay.store, &rights, &[(&target, change)]).await?.pop().flatten() {
-            return Ok(refused(NoValue::Forbidden, format!("{} may not read {path}, from which the value is inherited", caller.name())));
-        }
+    if let (Some(rights), Some(change)) = (&readable.rights, change.as_ref().filter(|change| !change.read_paths().is_empty()))
+        && let Some(path) = read_files::first_forbidden(&relay.store, rights, &[(&target, change)]).await?.pop().flatten()
+    {
+        let name = rights.identity.name();
+        return Ok(refused(NoValue::Forbidden, format!("{name} may not read {path}, from which the value is inherited")));
     }
 
     let wanted = if has_key || place.is_some() { Wanted::EachKey(place.as_ref()) } else { Wanted::AnyKey };
-    match Box::pin(trial(relay, &partition, path.as_deref().map(|path| (path, wanted)), change)).await {
-        Ok(tried) => Ok(OpsAnswer::done(&tried)),
+    match Box::pin(trial(relay, partition, path.as_deref().map(|path| (path, wanted)), change)).await {
+        Ok(mut tried) => {
+            let shown = |why: String| stored::rejection_for(&why, &partition.settings.secrets, |path| readable.audience(path));
+            tried.rejection = tried.rejection.map(shown);
+            Ok(OpsAnswer::done(&tried))
+        }
         Err(EffectError::Forge(error @ ForgeError::Unread { .. })) => Ok(refused(NoValue::Unavailable, error)),
         Err(EffectError::Forge(error)) => Err(Halt::refused(error)),
         Err(EffectError::Store(error)) => Err(error.into()),
     }
+}
+
+/// The result of a trial would tell whether the file has had this value.
+fn has_hidden_value(readable: &Readable<'_>, FileEdit { path, edit }: &FileEdit) -> bool {
+    let file = readable.partition.settings.secrets.in_file(path, Origin::OutsideSecret);
+    // A map that only names its item has no value.
+    let names_item = |item: &serde_json::Value| item.as_object().is_some_and(|pairs| pairs.keys().eq(["name"]));
+    if matches!(&edit.action, edits::Action::Add { value, .. } | edits::Action::Remove { value, .. } if names_item(value)) {
+        return false;
+    }
+    shown_edit(edit, file.read_by(readable.audience(path))) != shown_edit(edit, file)
 }
 
 fn planned_change(text: &str) -> Result<Change, String> {

@@ -5,6 +5,7 @@ use api::lists::Listed;
 use model::columns::{by_code, truth};
 use model::decide::values::order::{LANDED_BEFORE, LATE_SEQUENCE};
 use model::ids::{BatchId, OperationId, Principal, SubjectId, TargetKey};
+use model::secrets::Audience;
 use model::state::{AccessStatus, Action, OperationStatus};
 use mysql_async::Value as Sql;
 use serde::Deserialize;
@@ -326,7 +327,7 @@ pub async fn with_ids(store: &Store, ids: &[OperationId]) -> Result<Vec<RequestV
 async fn views_from(store: &Store, rows: Vec<Columns>) -> Result<Vec<RequestView>, StoreError> {
     let mut views = rows.into_iter().map(view_from).collect::<Result<Vec<_>, _>>()?;
     let messages = views.iter_mut().filter_map(|view| Some((view.partition.as_str(), view.message.as_mut()?))).collect();
-    hide_in_messages(store, messages).await?;
+    hide_in_messages(store, messages, Audience::Trusted).await?;
 
     let is_failed_change = |view: &RequestView| view.status == OperationStatus::Failed && view.action == Action::Change;
     if views.iter().any(is_failed_change) {

@@ -243,9 +243,11 @@ fn cut(rows: Vec<Row>, limit: u32, end_of_window: Option<Moment>, patterns: &All
         }
         bytes += columns.len() + before.iter().chain(&after).map(String::len).sum::<usize>();
         let record: Record = serde_json::from_str(&columns)?;
-        let hidden = |state: Value| stored::record(state, patterns.of(record.partition.as_deref().unwrap_or_default()));
+        let patterns = patterns.of(record.partition.as_deref().unwrap_or_default());
+        let hidden = |state: Value| stored::record(state, patterns);
         let state = |text: Option<String>| text.map_or(Ok(Value::Null), |text| serde_json::from_str(&text).map(hidden));
         let mut record = Record { audit_id: key.clone(), at: at.to_rfc3339(), before: state(before)?, after: state(after)?, ..record };
+        record.subject_id = record.subject_id.map(|subject| stored::subject(&subject, patterns));
         serde_json::from_str::<HandEdit>(&columns)?.describe(&mut record);
         records.push(record);
         last = Some(Cursor { at, key });

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use api::MergeRequestView;
 use model::codes;
 use model::ids::{BatchId, OperationId, PartitionKey};
+use model::secrets::Audience;
 use model::state::{BatchStatus, OperationStatus};
 use serde_json::json;
 
@@ -90,7 +91,7 @@ pub async fn requests(store: &Store, ids: &[&OperationId]) -> Result<BTreeMap<Op
     }
     let mut rows: Vec<RequestRow> = store.rows(READ_REQUESTS_OF_EVENTS, (json!(ids).to_string(),)).await?;
     let messages = rows.iter_mut().filter_map(|(.., reason, _, partition)| Some((partition.as_str(), reason.as_mut()?))).collect();
-    hide_in_messages(store, messages).await?;
+    hide_in_messages(store, messages, Audience::Wide).await?;
     let request = |(id, status, requested_by, requester, approval_ref, reason, code, _): RequestRow| {
         let explanation = codes::sentence(code.as_deref());
         (id, RequestNow { status, requested_by, requester, approval_ref, reason, code, explanation })

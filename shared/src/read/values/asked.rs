@@ -8,12 +8,13 @@ use model::decide::values::Kept;
 use model::decide::values::changed::Landed;
 use model::decide::values::order::{Mark, Stage};
 use model::rows::FromRow;
-use model::secrets::Patterns;
+use model::secrets::{Audience, Patterns, stored};
 use serde_json::json;
 
 use super::{Branches, Present};
 use crate::error::StoreError;
 use crate::read::marks;
+use crate::read::secrets::AllPatterns;
 use crate::sql::sql;
 use crate::store::Store;
 
@@ -54,9 +55,32 @@ struct RenderedRow {
 /// What one change asks for.
 #[derive(Debug, Default)]
 pub struct Asked {
-    pub values: Vec<ChangedValue>,
+    pub values: Vec<AskedValue>,
     pub is_hold: bool,
+    /// The new values come from the files, and not from the request. A rollback can write a value that its sender has never seen.
+    pub is_rendered: bool,
     pub partition_key: String,
+}
+
+/// One value for each [`Audience`].
+#[derive(Debug)]
+pub struct AskedValue {
+    pub trusted: ChangedValue,
+    pub wide: ChangedValue,
+}
+
+impl AskedValue {
+    /// `named` has the file, the key and the time of the old value.
+    fn of(named: &ChangedValue, place: Option<&Edit>, old: &Kept, new: &Kept, patterns: &Patterns) -> Self {
+        let read_by = |audience| {
+            let [old, new] = [old, new].map(|value| value.read_by(audience, &named.path, place, patterns));
+            let (old, new) = Kept::pair_in_words(&old, &new);
+            let old_since = if old.is_some() { named.old_since.clone() } else { None };
+            ChangedValue { old, new, old_since, ..named.clone() }
+        };
+        let key = stored::key(&named.key, &named.path, patterns);
+        Self { trusted: read_by(Audience::Trusted), wide: ChangedValue { key, ..read_by(Audience::Wide) } }
+    }
 }
 
 /// The first values of each of these changes, by the id of its request or proposal. A change without any known value has no entry.
@@ -66,33 +90,31 @@ pub async fn of_requests(store: &Store, ids: &BTreeSet<&str>) -> Result<BTreeMap
         return Ok(found);
     }
     let rows: Vec<RenderedRow> = store.rows(READ_RENDERED, (json!(ids).to_string(),)).await?;
-    for mut row in rows {
+    for row in rows {
         let patterns = row.patterns.as_ref().unwrap_or(Patterns::NONE);
-        row.old_value.hide_secret(&row.path, row.place.as_ref(), patterns);
-        row.new_value.hide_secret(&row.path, row.place.as_ref(), patterns);
-        let (old, new) = Kept::pair_in_words(&row.old_value, &row.new_value);
         let asked = found.entry(row.operation_id).or_default();
         asked.is_hold = row.is_hold;
-        let value = ChangedValue { path: row.path, key: row.key_name, old, new, ..ChangedValue::default() };
-        asked.values.push(value);
+        asked.is_rendered = true;
+        let named = ChangedValue { path: row.path, key: row.key_name, ..ChangedValue::default() };
+        asked.values.push(AskedValue::of(&named, row.place.as_ref(), &row.old_value, &row.new_value, patterns));
         asked.partition_key = row.partition_key;
     }
     let others: Vec<&str> = ids.iter().copied().filter(|id| !found.contains_key(*id)).collect();
     if !others.is_empty() {
-        let marks = marks::of_ids(store, &others).await?;
-        for (mark, value) in of_marks(store, &marks).await? {
+        let (marks, patterns) = marks::of_ids_with_patterns(store, &others).await?;
+        for (mark, value) in of_marks(store, &marks, &patterns).await? {
             let asked = found.entry(mark.operation_id.to_string()).or_default();
             asked.is_hold = mark.holds;
             asked.values.push(value);
             asked.partition_key = mark.partition_key.to_string();
         }
     }
-    found.retain(|_, asked| asked.values.iter().any(|value| value.new.is_some()));
+    found.retain(|_, asked| asked.values.iter().any(|value| value.trusted.new.is_some()));
     found.values_mut().for_each(|asked| asked.values.truncate(LISTED_MAX));
     Ok(found)
 }
 
-async fn of_marks<'m>(store: &Store, marks: &'m [Mark]) -> Result<Vec<(&'m Mark, ChangedValue)>, StoreError> {
+async fn of_marks<'m>(store: &Store, marks: &'m [Mark], patterns: &AllPatterns) -> Result<Vec<(&'m Mark, AskedValue)>, StoreError> {
     let is_open = |mark: &Mark| matches!(mark.stage(), Stage::Proposed | Stage::Waiting | Stage::InBatch);
     let keys: Vec<(&Mark, usize, String)> =
         marks.iter().flat_map(|mark| mark.each_place().enumerate().map(move |(at, place)| (mark, at, place.key()))).collect();
@@ -107,8 +129,10 @@ async fn of_marks<'m>(store: &Store, marks: &'m [Mark]) -> Result<Vec<(&'m Mark,
         }
         let landed = if is_open(mark) { present.get(branches.of(&mark.partition_key), &mark.path, &key) } else { None };
         let (old, old_since) = old_value(mark, at, landed);
-        let (old, new) = Kept::pair_in_words(old, mark.new_values.get(at).unwrap_or(&Kept::Unknown));
-        values.push((mark, ChangedValue { path: mark.path.clone(), key, old, new, old_since, declared: None }));
+        let new = mark.new_values.get(at).unwrap_or(&Kept::Unknown);
+        let place = mark.places.as_ref().and_then(|places| places.get(at));
+        let named = ChangedValue { path: mark.path.clone(), key, old_since, ..ChangedValue::default() };
+        values.push((mark, AskedValue::of(&named, place, old, new, patterns.of(mark.partition_key.as_str()))));
     }
     Ok(values)
 }

@@ -3,6 +3,7 @@
 mod company;
 mod costly;
 mod document;
+mod harmless;
 mod without_rules;
 
 use std::collections::BTreeSet;
@@ -79,7 +80,7 @@ async fn reads(company: &Company, tried: &mut Tried) {
         ("/requests", "?text=V41", hold, "approver holder reader operator"),
         ("/proposals", "", proposal.as_str(), "docs proposer approver reader operator"),
         ("/proposals", "", "nine", "proposer approver reader operator"),
-        ("/proposals/{id}", proposal.as_str(), "\"old\":\"one\"", "proposer approver reader operator"),
+        ("/proposals/{id}", proposal.as_str(), "\"old\":\"one\"", "approver reader operator"),
     ] {
         let path = route.replace("{id}", "") + rest;
         tried.expect(&format!("GET {route}"), expected, async |name| company.shows(name, &path, text).await).await;
@@ -139,11 +140,11 @@ async fn actions(company: &Company, tried: &mut Tried) {
 async fn values_and_holds_follow_the_present_rules() {
     let company = Company::new().await;
     let world = &company.journey.world;
-    let proposal = format!("/proposals/{}", company.sent("proposer", &change("replicas", "nine", false)).await);
+    let proposal = format!("/proposals/{}", company.sent("proposer", &change("tag", "v42", true)).await);
     let history = format!("/values/history?path={SHOP}&key=tag&target=production");
     let hold = format!("/holds/{}", company.hold);
     let reads = async |name: &str| {
-        [company.gets(name).await, company.shows(name, &history, "v40").await, company.shows(name, &proposal, "\"one\"").await]
+        [company.gets(name).await, company.shows(name, &history, "v40").await, company.shows(name, &proposal, "\"old\":\"v41\"").await]
     };
     assert_eq!(reads("proposer").await, [true; 3]);
     world.sql("UPDATE rule_set SET confirmed_at = confirmed_at - INTERVAL 2 HOUR", ()).await;

@@ -11,7 +11,7 @@ use crate::decide::values::secrets::{SecretFiles, origin_by_values};
 use crate::moment::Moment;
 use crate::request::ChangedPlace;
 use crate::request::{Change, FileEdit, Request};
-use crate::secrets::{Origin, Patterns, shown_edit};
+use crate::secrets::{Audience, Origin, Patterns, shown_edit};
 use crate::state::Action;
 
 /// Most edits of one file that are listed. The rest is counted.
@@ -30,7 +30,7 @@ pub fn words(files: &[RenderedFile], secrets: &SecretFiles) -> Vec<String> {
 
 /// The requested changes, without regard to the branch: a line for each file.
 pub fn asked<'c>(changes: impl IntoIterator<Item = &'c Change>, patterns: &Patterns) -> Vec<String> {
-    asked_from(changes, |change, file| origin_by_values(change, file, &[], patterns), patterns)
+    asked_from(changes, |change, file| origin_by_values(change, file, &[], patterns), patterns, Audience::Trusted)
 }
 
 /// As [`asked`], for a caller that knows which edits are in a Secret.
@@ -38,6 +38,7 @@ pub fn asked_from<'c>(
     changes: impl IntoIterator<Item = &'c Change>,
     origin: impl Fn(&Change, &FileEdit) -> Origin,
     patterns: &Patterns,
+    audience: Audience,
 ) -> Vec<String> {
     let mut whole = BTreeMap::new();
     let mut edited = BTreeMap::<&str, Vec<Edit>>::new();
@@ -54,7 +55,8 @@ pub fn asked_from<'c>(
         }
         whole.extend(change.all_files().map(|file| (file.path.as_str(), if file.content.is_some() { "written" } else { "deleted" })));
         for file in change.all_edits() {
-            edited.entry(&file.path).or_default().push(shown_edit(&file.edit, patterns.in_file(&file.path, origin(change, file))));
+            let in_file = patterns.in_file(&file.path, origin(change, file)).read_by(audience);
+            edited.entry(&file.path).or_default().push(shown_edit(&file.edit, in_file));
         }
     }
     let whole = whole.into_iter().map(|(path, done)| format!("{path}: {done}"));
@@ -77,7 +79,8 @@ pub fn recorded(request: &Request, patterns: &Patterns) -> Content {
         }
         Action::Revoke => Content::default(),
         Action::Change => {
-            Content { role: None, changes: asked(&request.change, patterns).into_iter().filter(is_whole).take(RECORDED_FILES).collect() }
+            let lines = asked_from(&request.change, |_, _| Origin::Unread, patterns, Audience::Wide);
+            Content { role: None, changes: lines.into_iter().filter(is_whole).take(RECORDED_FILES).collect() }
         }
     }
 }
@@ -137,10 +140,11 @@ mod tests {
 
     #[test]
     fn a_changed_file_has_one_line_with_at_most_twenty_edits() {
+        let secrets = SecretFiles::default().read_by(Audience::Trusted);
         let edit = |number: usize| serde_json::from_value(json!({ "at": ["members"], "add": format!("p{number}") })).unwrap();
         let edited = RenderedFile { path: "t.yaml".into(), content: Some("x".into()), exists: true, edits: (0..23).map(edit).collect() };
         let deleted = RenderedFile { path: "a".into(), content: None, exists: true, edits: Vec::new() };
-        let [many, gone] = &words(&[edited, deleted], &SecretFiles::default())[..] else { panic!() };
+        let [many, gone] = &words(&[edited, deleted], &secrets)[..] else { panic!() };
         assert!(many.starts_with("t.yaml: members + p0, + p1, ") && many.ends_with("+ p19, and 3 more"), "{many}");
         assert_eq!(gone, "a: deleted");
     }
@@ -148,12 +152,12 @@ mod tests {
     #[test]
     fn the_log_gets_no_value_that_may_be_the_data_of_a_secret() {
         let logged = |key: &str| {
-            let edits = json!([{ "path": "a.yaml", "at": ["tag"], "set": "v2" }, { "path": "b.yaml", "at": [key, "url"], "set": "x" }]);
+            let edits = json!([{ "path": "a.yaml", "at": ["tag"], "set": "v2" }, { "path": "b.yaml", "at": [key, "pods"], "set": "2" }]);
             let body = json!({ "action": "change", "subject_id": "shop", "target_key": "default", "change": { "edits": edits } });
             recorded(&Request::parse(body.to_string().as_bytes()).unwrap(), Patterns::NONE).changes
         };
-        assert_eq!(logged("spec"), ["a.yaml: tag = v2", "b.yaml: spec.url = x"]);
-        assert_eq!(logged("data"), ["a.yaml: tag = v2", "b.yaml: data.url = (not shown)"]);
+        assert_eq!(logged("spec"), ["a.yaml: tag = v2", "b.yaml: spec.pods = 2"]);
+        assert_eq!(logged("data"), ["a.yaml: tag = v2", "b.yaml: data.pods = (not shown)"]);
     }
 
     #[test]

@@ -8,6 +8,7 @@ use super::environments::Location;
 use crate::ids::{BatchId, OperationId, PartitionKey, TargetKey};
 use crate::moment::Moment;
 use crate::rows::FromRow;
+use crate::secrets::{Audience, Patterns, stored};
 use crate::state::ApplyStatus;
 
 /// What a request or a proposal does to one key.
@@ -117,6 +118,18 @@ impl Landed {
 
     pub fn changes_nothing(&self) -> bool {
         self.old.is_same(&self.new)
+    }
+
+    /// Removes what a wide audience may not read. The place of an item has its value, so no rollback can name that item any more.
+    pub fn keep_only_harmless(&mut self, patterns: &Patterns) {
+        self.old = self.old.read_by(Audience::Wide, &self.path, self.place.as_ref(), patterns);
+        self.new = self.new.read_by(Audience::Wide, &self.path, self.place.as_ref(), patterns);
+
+        let key = stored::key(&self.key, &self.path, patterns);
+        if key != self.key {
+            self.key = key;
+            self.place = None;
+        }
     }
 
     /// It only says what the file had when Muster found the key.

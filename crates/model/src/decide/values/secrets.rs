@@ -1,6 +1,6 @@
 //! Takes the secrets out of the changes and the refusals that people read.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use edits::{Action, Cause, Edit, Refusal, Step};
 use serde_json::Value;
@@ -10,16 +10,22 @@ use crate::decide::values::changed::ChangedValue;
 use crate::files::BaseFiles;
 use crate::request::ChangedPlace;
 use crate::request::{Change, FileEdit};
-use crate::secrets::{InFile, NOT_SHOWN, Origin, Patterns, SecretPlaces, depends_on_file, is_secret, shown_edit, without_declared};
+use crate::secrets::{
+    Audience, InFile, NOT_SHOWN, Origin, Patterns, SecretPlaces, depends_on_file, is_secret, shown_edit, without_declared,
+};
 
 /// A shorter value occurs in a log by chance.
 const QUOTED_BYTES_MIN: usize = 4;
 
-/// The Secrets that the edited files have before or after a batch.
+/// The Secrets that the edited files have before or after a batch. The texts about a batch have a wide audience.
 #[derive(Debug, Default)]
 pub struct SecretFiles {
     files: BTreeMap<String, SecretPlaces>,
     patterns: Patterns,
+    audience: Audience,
+    /// The files and the places of the edits that set values. All other edits belong to accesses.
+    value_places: BTreeSet<(String, String)>,
+    access_words: BTreeSet<String>,
 }
 
 impl SecretFiles {
@@ -33,11 +39,25 @@ impl SecretFiles {
             let before = base.get(path).and_then(|file| file.text.as_ref()?.as_deref().ok());
             files.insert(path.to_owned(), SecretPlaces::of(path, before.into_iter().chain(written.get(path).copied()), format, patterns));
         }
-        Self { files, patterns: patterns.clone() }
+        let of_values = members.iter().filter(|(_, change)| change.sets_values()).flat_map(|(_, change)| change.all_edits());
+        let value_places = of_values.map(|file| (file.path.clone(), edits::place(&file.edit.at))).collect();
+        Self { files, patterns: patterns.clone(), value_places, ..Self::default() }
+    }
+
+    #[must_use]
+    pub fn read_by(self, audience: Audience) -> Self {
+        Self { audience, ..self }
+    }
+
+    /// Also shows these [words](crate::secrets::access_words) in the entries of accesses.
+    #[must_use]
+    pub fn with_access_words(self, access_words: BTreeSet<String>) -> Self {
+        Self { access_words, ..self }
     }
 
     pub fn in_file<'f>(&'f self, path: &'f str, edit: &Edit) -> InFile<'f> {
-        self.patterns.in_file(path, self.origin(path, edit))
+        let file = self.patterns.in_file(path, self.origin(path, edit)).read_by(self.audience);
+        if self.value_places.contains(&(path.to_owned(), edits::place(&edit.at))) { file } else { file.in_entry_of(&self.access_words) }
     }
 
     pub fn origin(&self, path: &str, edit: &Edit) -> Origin {

@@ -40,7 +40,7 @@ rights! {
     ReadAccess "read in it what the request has kept of an existing access" []
         => CallerWithoutRules | Subject | AccountOfSubject | ApproverOfTarget | ApproverOfProposal | Reader | Operator,
     ReadSentValue "read in it the value that a change sets" []
-        => Sender | CallerWithoutRules | CallerOfRule | ApproverOfFile | ApproverOfProposal | Reader | Operator,
+        => Sender | CallerWithoutRules | WriterOfFile | ApproverOfFile | ApproverOfProposal | Reader | Operator,
     // A second revoke is answered with the first one, so its caller must be able to follow that one.
     FollowRevoke "read a revoke by its id, without its reason and its approval" []
         => CallerOfRevokeRule,
@@ -55,9 +55,13 @@ rights! {
         => Sender | Subject | Operator,
     DecideProposal "approve or deny a proposal of other persons" ["POST /proposals/{id}/decisions"]
         => ApproverOfProposal,
-    ReadValue "read a value of a file: now, in its history, or as the old value of a request or a proposal"
+    ReadValue "read a harmless value of a file: now, in its history, or in a request or a proposal"
         ["get", "try_rollback", "plan_promotion", "GET /values", "GET /values/history", "GET /values/rollback"]
         => CallerWithoutRules | CallerOfRule | ApproverOfFile | Reader | Operator,
+    ReadAnyValue "read there also the other values, except known secrets" []
+        => CallerWithoutRules | WriterOfFile | ApproverOfFile | Reader | Operator,
+    ReadJobErrors "read the errors of the job that has failed for a change" []
+        => CallerWithoutRules | CallerWithoutApproval | ApproverOfFile | Reader | Operator,
     ReadAccessInFile "read a value that is part of an access" []
         => Operator,
     ReadHold "read a hold" ["GET /holds"]
@@ -110,6 +114,8 @@ roles! {
     SenderWithoutRules "sender without rules" "has sent the request, in a partition without rules",
     OperatorWithoutRules "operator without rules" "is an operator, in a partition without rules",
     CallerOfRule "caller of a rule" "is among the `callers` of a rule for this action, target and file, also if it needs approval",
+    CallerWithoutApproval "caller without approval" "is a caller of a rule for changes of the file that needs neither an approval nor break-glass",
+    WriterOfFile "file's writer" "is a caller without approval whose rule has no `keys`",
     CallerOfHoldRule "caller of a hold rule" "is a caller of such a rule with `hold: true`",
     CallerOfRevokeRule "caller of a revoke rule" "is among the `callers` of a rule for revokes of this subject and target",
     Holder "holder" "could set this hold without an approval, and gives a reason if the rule needs one",

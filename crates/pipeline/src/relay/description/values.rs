@@ -1,10 +1,13 @@
 //! What a request changes, as `old → new` in one cell of a table.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use deploys::layout::ServiceLayout;
 use deploys::summary::summary;
 use edits::{Action, in_words};
 use model::access_layout::AccessLayout;
 use model::access_layout::attributes::attributes;
+use model::decide::claim::render::Members;
 use model::decide::values::NO_VALUE;
 use model::decide::values::changed::ChangedValue;
 use model::decide::values::secrets::SecretFiles;
@@ -13,7 +16,7 @@ use model::ids::{SubjectId, TargetKey};
 use model::moment::Moment;
 use model::request::ChangedPlace;
 use model::request::{Change, FileEdit, GrantChange, Request};
-use model::secrets::{shown, shown_edit};
+use model::secrets::{access_words, shown, shown_edit};
 use serde_json::Value;
 use shared::read::settle::requesters::Requested;
 
@@ -108,21 +111,34 @@ impl<'b> Values<'b> {
     }
 
     pub fn roles(&self, one: &Requested, grant: &GrantChange) -> String {
-        let new = self.role(one, grant);
+        let new = role(self.layout, one, grant);
         let shown = |role: Option<String>| role.map_or_else(|| "none".to_owned(), |role| code(&role));
-        match grant.earlier_at(Moment::EPOCH).map(|earlier| self.role(one, &earlier.granted)) {
+        match grant.earlier_at(Moment::EPOCH).map(|earlier| role(self.layout, one, &earlier.granted)) {
             Some(old) if old != new => format!("{} → {}", shown(old), shown(new)),
             _ => code(&new.unwrap_or_default()),
         }
     }
+}
 
-    /// The role that a grant writes, by the partition's layout or by its own change.
-    fn role(&self, one: &Requested, grant: &GrantChange) -> Option<String> {
-        let request = Request::found(SubjectId::parse(one.subject_id.clone()).ok()?, TargetKey::parse(one.target_key.clone()).ok()?);
-        let of_own_change = || attributes(grant, &one.subject_id, &one.target_key)?.remove("role");
-        Some(match self.layout.attributes_of(grant, &request).remove("role").or_else(of_own_change)? {
-            Value::String(text) => text,
-            other => other.to_string(),
-        })
+/// The words of the subjects, the targets and the roles of a batch.
+pub(in crate::relay) fn words_of_accesses(layout: &AccessLayout, requested: &[Requested], members: &Members) -> BTreeSet<String> {
+    let accesses: BTreeMap<_, _> = members.iter().filter(|(_, change)| !change.sets_values()).map(|(id, change)| (id, change)).collect();
+    let mut names = Vec::new();
+    for one in requested {
+        let Some(change) = accesses.get(&one.operation_id) else { continue };
+        names.extend([one.subject_id.clone(), one.target_key.clone()]);
+        names.extend(change.purpose().into_iter().flat_map(|purpose| purpose.under_all_names()).map(|access| access.subject));
+        names.extend(change.as_grant().and_then(|grant| role(layout, one, grant)));
     }
+    access_words(names.iter().map(String::as_str))
+}
+
+/// The role that a grant writes, by the partition's layout or by its own change.
+fn role(layout: &AccessLayout, one: &Requested, grant: &GrantChange) -> Option<String> {
+    let request = Request::found(SubjectId::parse(one.subject_id.clone()).ok()?, TargetKey::parse(one.target_key.clone()).ok()?);
+    let of_own_change = || attributes(grant, &one.subject_id, &one.target_key)?.remove("role");
+    Some(match layout.attributes_of(grant, &request).remove("role").or_else(of_own_change)? {
+        Value::String(text) => text,
+        other => other.to_string(),
+    })
 }

@@ -57,9 +57,10 @@ async fn with_values(state: &AdmitState, sight: &Sight<'_>, proposals: Vec<Propo
     let all = AllPatterns::for_rows(&state.store, &proposals).await.map_err(problems::store)?;
     let answer = |proposal: ProposalView| {
         let patterns = all.of(&proposal.row.partition);
-        let values = found.remove(id(&proposal)).unwrap_or_default().values;
+        let asked = found.remove(id(&proposal)).unwrap_or_default();
+        let values = asked.values.iter().map(|value| value.trusted.clone()).collect();
         let mut answer = shown(sight, proposal, values, patterns);
-        redact::values_of_proposal(sight, &mut answer);
+        redact::values_of_proposal(sight, &mut answer, &asked);
         answer.summary = summary(&answer.values);
         answer
     };

@@ -55,8 +55,8 @@ async fn with_summaries(
 
     let mut shown = Vec::new();
     for member in members {
-        let mut values = found.remove(member.operation_id.as_str()).unwrap_or_default().values;
-        redact::hide_values(sight, member.about(batch), member.target_key.as_str(), &mut values);
+        let asked = found.remove(member.operation_id.as_str()).unwrap_or_default();
+        let values = redact::values(sight, member.about(batch), member.target_key.as_str(), &asked);
         shown.push(Member { summary: summary(&values), ..Member::from(member) });
     }
     Ok(shown)

@@ -10,7 +10,8 @@ use shared::read::admit::requests::{self as read, RequestFilter, RequestView};
 use shared::read::view::Page;
 use shared::{Store, StoreError};
 
-use crate::caller::sight::{About, Act, Role, Sight};
+use crate::caller::redact;
+use crate::caller::sight::{About, Role, Sight};
 use crate::web::query::Query;
 
 const KNOWN: [&str; 11] = ["id", "view", "search", "text", "subject", "target", "status", "adopted", "break_glass", "cursor", "limit"];
@@ -115,14 +116,12 @@ async fn with_text(store: &Store, sight: &Sight<'_>, rows: &[Scanned], text: &st
         let changes = part.iter().filter(|one| one.action == Action::Change).map(|one| one.operation_id.as_str()).collect();
         let values = pipeline::service_layouts::asked_values(store, &changes).await?;
         for one in part {
+            let asked = values.get(one.operation_id.as_str());
+            let readable = asked.map(|asked| redact::values(sight, one.about(), one.target_key.as_str(), asked));
             let mut names = vec![one.subject_id.as_str(), one.target_key.as_str(), one.requester.as_deref().unwrap_or(&one.requested_by)];
-            for value in values.get(one.operation_id.as_str()).into_iter().flat_map(|asked| &asked.values) {
-                if sight.may(Act::ReadSentValue, &one.about().in_file(&value.path)) {
-                    names.extend([value.path.as_str(), value.key.as_str(), value.new.as_deref().unwrap_or_default()]);
-                }
-                if sight.may(Act::ReadValue, &one.about().in_file(&value.path)) {
-                    names.extend(value.old.as_deref());
-                }
+            for value in readable.iter().flatten() {
+                names.extend([value.path.as_str(), value.key.as_str()]);
+                names.extend(value.old.iter().chain(&value.new).map(String::as_str));
             }
             if names.into_iter().any(has_text) {
                 found.push(one.clone());

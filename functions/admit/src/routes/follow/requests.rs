@@ -13,7 +13,7 @@ use model::decide::claim::words::asked_from;
 use model::decide::values::secrets::origin_by_values;
 use model::ids::{IdPart, OperationId, PartitionKey};
 use model::request::Change;
-use model::secrets::depends_on_file;
+use model::secrets::{Audience, depends_on_file};
 use model::state::{Action, OperationStatus};
 use serde_json::json;
 use shared::read::admit::failed_job::{failed_in_a_row, failed_job};
@@ -61,8 +61,8 @@ async fn add_values(store: &Store, sight: &Sight<'_>, requests: &mut [RequestAns
     let mut found = pipeline::service_layouts::asked_values(store, &changes).await?;
     let rollbacks = rollbacks_among(store, &found).await?;
     for request in requests {
-        request.values = found.remove(&request.operation_id).unwrap_or_default().values;
-        redact::values_of_request(sight, request);
+        let asked = found.remove(&request.operation_id).unwrap_or_default();
+        redact::values_of_request(sight, request, &asked);
         request.summary = summary(&request.values);
         request.is_rollback = !request.values.is_empty() && rollbacks.contains(&request.operation_id);
     }
@@ -71,7 +71,7 @@ async fn add_values(store: &Store, sight: &Sight<'_>, requests: &mut [RequestAns
 
 /// A content can be large, so this reads only those of the holds that change a value.
 async fn rollbacks_among(store: &Store, all: &BTreeMap<String, Asked>) -> Result<Vec<String>, StoreError> {
-    let held = all.iter().filter(|(_, asked)| asked.is_hold && asked.values.iter().any(|value| value.old != value.new));
+    let held = all.iter().filter(|(_, asked)| asked.is_hold && asked.values.iter().any(|value| value.trusted.old != value.trusted.new));
     let ids: Vec<OperationId> = held.filter_map(|(id, _)| OperationId::parse(id.as_str()).ok()).collect();
     if ids.is_empty() {
         return Ok(Vec::new());
@@ -190,12 +190,12 @@ async fn details(state: &AdmitState, sight: &Sight<'_>, request: &RequestView) -
     let mut kept = Vec::new();
     if change.iter().flat_map(Change::edits).any(|file| depends_on_file(&file.edit)) {
         let found = pipeline::service_layouts::asked_values(&state.store, &[operation.as_str()].into()).await.map_err(problems::store)?;
-        kept.extend(found.into_values().flat_map(|asked| asked.values));
+        kept.extend(found.into_values().flat_map(|asked| asked.values).map(|value| value.trusted));
     }
     let edits: Vec<_> = change.iter().flat_map(Change::all_edits).collect();
     let all = AllPatterns::for_rows(&state.store, &edits).await.map_err(problems::store)?;
     let patterns = all.of(&request.partition);
-    let lines = asked_from(&change, |change, file| origin_by_values(change, file, &kept, patterns), patterns);
+    let lines = asked_from(&change, |change, file| origin_by_values(change, file, &kept, patterns), patterns, Audience::Trusted);
     let mut details = Details { changes: Some(lines), ..Details::default() };
     if let Some(change) = &change
         && request.action == Action::Change
@@ -208,6 +208,9 @@ async fn details(state: &AdmitState, sight: &Sight<'_>, request: &RequestView) -
     let granted = change.as_ref().and_then(Change::as_grant);
     details.attributes = granted.and_then(|grant| attributes(grant, request.subject_id.as_str(), request.target_key.as_str()));
     details.failed_job = failed_job(&state.store, request).await.map_err(problems::store)?;
+    if let Some((change, job)) = change.as_ref().zip(details.failed_job.as_mut()) {
+        redact::job_errors(sight, &request.partition, change, job);
+    }
     if request.status == OperationStatus::Merged {
         details.apply = apply::of_requests(&state.store, &[operation]).await.map_err(problems::store)?.remove(operation);
     }

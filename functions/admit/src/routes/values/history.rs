@@ -14,6 +14,7 @@ use shared::read::values::{Branches, HISTORY_MAX, Present, before};
 use shared::store::Store;
 
 use super::file::{History, NamedFile, target_of};
+use super::view::View;
 use super::{Open, cursor, next_cursor};
 use crate::AdmitState;
 use crate::caller::Caller;
@@ -67,9 +68,10 @@ async fn whole_page(store: &Store, sight: &Sight<'_>, branches: &Branches, histo
         earlier.extend(before(store, &own, change.position(), 1).await?);
     }
     let open = Open::read(store, &changes.iter().chain(&present).collect::<Vec<_>>()).await?;
+    let view = View::read(store, sight).await?;
     Ok(HistoryPage {
-        present: present.iter().map(|change| open.shown(sight, branches, change)).collect(),
-        changes: entries(changes, &earlier, &open),
+        present: present.iter().map(|change| open.shown(&view, branches, change)).collect(),
+        changes: entries(&view.changes(changes), &view.changes(&earlier), &open),
         next_cursor: None,
         moves: Vec::new(),
     })

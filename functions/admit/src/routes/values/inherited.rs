@@ -15,6 +15,7 @@ use shared::read::sweep::branches::commits_after;
 use shared::read::values::{Present, read_files, rollbacks};
 use shared::store::Store;
 
+use super::view::View;
 use crate::caller::sight::Sight;
 
 /// `changes` are those from which the rollback is planned.
@@ -35,8 +36,12 @@ pub(super) async fn read(store: &Store, changes: &[Landed]) -> Result<Inheritanc
     Ok(inheritance)
 }
 
-/// Whether the caller may read each file that gives an inherited value.
-pub(super) fn is_readable(sight: &Sight<'_>, inheritance: &Inheritance) -> bool {
+/// Whether the caller may read each inherited value, and each file that gives one.
+pub(super) fn is_readable(view: &View<'_>, inheritance: &Inheritance) -> bool {
+    if view.changes(&inheritance.history) != inheritance.history {
+        return false;
+    }
+    let sight = view.sight;
     let all: BTreeSet<_> = inheritance.history.iter().map(|change| (&change.path, &change.partition_key, &change.target_key)).collect();
     let readable: BTreeSet<_> =
         all.iter().filter(|(path, partition, target)| sight.reads_values(partition, target, path)).map(|way| way.0).collect();

@@ -14,6 +14,7 @@ use shared::read::values::{self as read, Branches, KnownKey, Present};
 use shared::store::Store;
 
 use super::tables::{self, BranchTable};
+use super::view::View;
 use super::{Open, cursor, next_cursor};
 use crate::AdmitState;
 use crate::caller::Caller;
@@ -133,7 +134,9 @@ async fn section(
     wanted: Range<usize>,
 ) -> Result<Section, StoreError> {
     let branches = Branches::read(store).await?;
-    let tables = tables::read(store, sight, &branches, layouts, known).await?;
+    let view = View::read(store, sight).await?;
+    let known: Vec<KnownKey> = known.iter().filter(|key| view.shows_name(key)).cloned().collect();
+    let tables = tables::read(store, sight, &branches, layouts, &known).await?;
     let mut drafts = Vec::new();
     for of in &tables {
         drafts.extend(of.table.lines.iter().flat_map(|line| Draft::all_of(of, line)));
@@ -146,7 +149,8 @@ async fn section(
     if let Some(part) = &search.value {
         let all = Present::of_keys(store, &branches, &drafts.iter().flat_map(Draft::names).collect()).await?;
         drafts.retain(|draft| {
-            let mut values = draft.names().into_iter().filter_map(|(path, key)| all.get(draft.of.branch, path, key)?.new.in_words());
+            let mut values =
+                draft.names().into_iter().filter_map(|(path, key)| view.change(all.get(draft.of.branch, path, key)?).new.in_words());
             values.any(|value| value.to_lowercase().contains(part))
         });
     }
@@ -165,7 +169,7 @@ async fn section(
     for (position, draft) in (wanted.start..).zip(&drafts) {
         let shown = |number: usize| {
             let key = &draft.of.table.known.keys[number];
-            Some(open.shown(sight, &branches, present.get(draft.of.branch, &key.path, &key.name)?))
+            Some(open.shown(&view, &branches, present.get(draft.of.branch, &key.path, &key.name)?))
         };
         rows.push((position, row(draft, shown)));
     }

@@ -14,6 +14,7 @@ use model::input_error::InputError;
 use model::moment::Moment;
 use model::request::{Change, FileEdit, WrittenIn, subject};
 use model::rules::JudgedRequest;
+use model::secrets::NOT_SHOWN;
 use serde_json::{Value, json};
 use shared::StoreError;
 use shared::read::values::{self as read, Branches, rollbacks};
@@ -22,6 +23,7 @@ use shared::store::Store;
 use super::file::{NamedFile, target_of};
 use super::inherited;
 use super::service::NamedService;
+use super::view::View;
 use crate::AdmitState;
 use crate::caller::Caller;
 use crate::caller::sight::Sight;
@@ -41,6 +43,7 @@ pub(crate) async fn plan(state: &AdmitState, caller: &Caller, request: &Request)
     query.end()?;
     let store = &state.store;
     let sight = Sight::of(state, caller).await?;
+    let view = View::read(store, &sight).await.map_err(problems::store)?;
     let branches = Branches::read(store).await.map_err(problems::store)?;
     let sent = match key {
         Some(key) => rollbacks::sent(store, &caller.identity.principal, &key).await.map_err(problems::store)?,
@@ -54,18 +57,18 @@ pub(crate) async fn plan(state: &AdmitState, caller: &Caller, request: &Request)
             }
             let mut stored = file.with_all_keys().history(store, &sight, &branches).await?;
             let inheritance = inherited::read(store, &history).await.map_err(problems::store)?;
-            name_inherited(&sight, &inheritance, [&mut history, &mut stored], to.as_deref());
+            prepare(&view, &inheritance, [&mut history, &mut stored], to.as_deref());
             let mut of_file = stored.clone();
             rollback::align(&mut of_file, &stored);
             rollback::align(&mut history, &stored);
             let steps = to.as_ref().map_or_else(|| rollback::of_newest(&history), |to| rollback::to_value(&history, to));
             let steps = steps.and_then(|steps| rollback::completed(steps, &of_file));
             let steps = steps.map_err(|obstacle| refusal(&obstacle, &file.in_words()))?;
-            let locks = read_locks(store, &sight, &steps).await.map_err(problems::store)?;
+            let locks = read_locks(store, &view, &steps).await.map_err(problems::store)?;
             let steps = rollback::with_locks(steps, &history, &locks);
-            let mut plan = planned(&sight, &inheritance, &steps, &history, &file.target);
+            let mut plan = planned(&view, &inheritance, &steps, &history, &file.target);
             if file.has_all_keys() && to.is_none() {
-                add_what_stays(store, &sight, &steps, &of_file, &mut plan).await.map_err(problems::store)?;
+                add_what_stays(store, &view, &steps, &of_file, &mut plan).await.map_err(problems::store)?;
             }
             answer::ok(&plan)
         }
@@ -73,16 +76,16 @@ pub(crate) async fn plan(state: &AdmitState, caller: &Caller, request: &Request)
             let named = NamedService { service, environment, target };
             let (mut files, own) = named.history(store, &sight, &branches).await?;
             let inheritance = inherited::read(store, &files.concat()).await.map_err(problems::store)?;
-            name_inherited(&sight, &inheritance, &mut files, to.as_deref());
+            prepare(&view, &inheritance, &mut files, to.as_deref());
             let history = ServiceHistory::new(files, |change| own.has(change));
             if let Some(sent) = sent.filter(|sent| is_about(sent, &history.own, to.as_deref())) {
                 return repeated(&sent, &named.target);
             }
             let steps = history.steps(to.as_deref()).map_err(|obstacle| refusal(&obstacle, &named.in_words()))?;
-            let locks = read_locks(store, &sight, &steps).await.map_err(problems::store)?;
+            let locks = read_locks(store, &view, &steps).await.map_err(problems::store)?;
             let steps = rollback::with_locks(steps, &history.own, &locks);
             let staying = history.staying(&steps).into_iter().take(read::LISTED_MAX).map(as_changed).collect();
-            answer::ok(&Rollback { staying, ..planned(&sight, &inheritance, &steps, &history.own, &named.target) })
+            answer::ok(&Rollback { staying, ..planned(&view, &inheritance, &steps, &history.own, &named.target) })
         }
         (None, Some(operation), None, None) if to.is_none() => {
             let mut own = read::of_merged(store, &operation).await.map_err(problems::store)?;
@@ -103,12 +106,12 @@ pub(crate) async fn plan(state: &AdmitState, caller: &Caller, request: &Request)
             let keys = own.iter().map(|change| (change.path.as_str(), change.key.as_str())).collect();
             let mut history = rollbacks::history(store, &own[0].partition_key, &keys).await.map_err(problems::store)?;
             let inheritance = inherited::read(store, &own).await.map_err(problems::store)?;
-            name_inherited(&sight, &inheritance, [&mut own, &mut history], None);
+            prepare(&view, &inheritance, [&mut own, &mut history], None);
             let steps = rollback::of_request(&own, &history).and_then(|steps| rollback::completed(steps, &[]));
             let steps = steps.map_err(|obstacle| refusal(&obstacle, &format!("request {operation}")))?;
-            let locks = read_locks(store, &sight, &steps).await.map_err(problems::store)?;
+            let locks = read_locks(store, &view, &steps).await.map_err(problems::store)?;
             let steps = rollback::with_locks(steps, &history, &locks);
-            answer::ok(&planned(&sight, &inheritance, &steps, &history, &own[0].target_key))
+            answer::ok(&planned(&view, &inheritance, &steps, &history, &own[0].target_key))
         }
         _ => {
             let why = "the query needs either path, request, or service with environment; request allows no to";
@@ -118,14 +121,14 @@ pub(crate) async fn plan(state: &AdmitState, caller: &Caller, request: &Request)
 }
 
 /// The history of each `Chart.lock` that must return with these steps. Without it, the round rejects the rollback.
-async fn read_locks(store: &Store, sight: &Sight<'_>, steps: &[Step<'_>]) -> Result<Vec<Vec<Landed>>, StoreError> {
+async fn read_locks(store: &Store, view: &View<'_>, steps: &[Step<'_>]) -> Result<Vec<Vec<Landed>>, StoreError> {
     let mut locks = Vec::new();
     for lock in rollback::locks_of(steps) {
         let known = read::keys_of_files(store, &[lock.as_str()].into()).await?;
         let keys = known.iter().map(|key| (key.path.as_str(), key.key_name.as_str())).collect();
         let history = rollbacks::history(store, &steps[0].present.partition_key, &keys).await?;
-        if history.iter().any(|change| sight.reads_values(&change.partition_key, &change.target_key, &lock)) {
-            locks.push(history);
+        if history.iter().any(|change| view.sight.reads_values(&change.partition_key, &change.target_key, &lock)) {
+            locks.push(view.changes(&history));
         }
     }
     Ok(locks)
@@ -134,7 +137,7 @@ async fn read_locks(store: &Store, sight: &Sight<'_>, steps: &[Step<'_>]) -> Res
 /// A promotion has one request for each service, and a request can have several files. The rollback of a file undoes only a part.
 async fn add_what_stays(
     store: &Store,
-    sight: &Sight<'_>,
+    view: &View<'_>,
     steps: &[Step<'_>],
     of_file: &[Landed],
     plan: &mut Rollback,
@@ -148,8 +151,8 @@ async fn add_what_stays(
         .filter(|change| change.batch_id == undone.batch_id && change.operation_id.is_some() && is_newest(change))
         .cloned()
         .collect();
-    let in_other_files = read::of_merged(store, request).await?.into_iter().filter(|change| change.path != undone.path);
-    staying.extend(in_other_files.filter(|change| sight.reads_values(&change.partition_key, &change.target_key, &change.path)));
+    let in_other_files = view.changes(&read::of_merged(store, request).await?).into_iter().filter(|change| change.path != undone.path);
+    staying.extend(in_other_files.filter(|change| view.sight.reads_values(&change.partition_key, &change.target_key, &change.path)));
     let returns = |change: &Landed| steps.iter().any(|step| step.present.path == change.path && step.present.key == change.key);
     staying.retain(|change| !change.changes_nothing() && !returns(change));
     if staying.is_empty() {
@@ -193,20 +196,19 @@ fn repeated(sent: &Change, target: &TargetKey) -> Answered {
     answer::ok(&Rollback { values, was_sent: true, ..request_for(sent.edits(), sent.written_in(), target) })
 }
 
-/// A caller who may not read the inherited values must not try guesses of them.
-fn name_inherited<'h>(
-    sight: &Sight<'_>,
-    inheritance: &Inheritance,
-    histories: impl IntoIterator<Item = &'h mut Vec<Landed>>,
-    to: Option<&str>,
-) {
-    let to = to.filter(|_| inherited::is_readable(sight, inheritance));
-    histories.into_iter().for_each(|history| inheritance.name_inherited(history, to));
+/// Adds the inherited values to the histories, and takes out the values that the caller may not read. So the caller cannot try guesses
+/// of them, and its plan names their commits instead.
+fn prepare<'h>(view: &View<'_>, inheritance: &Inheritance, histories: impl IntoIterator<Item = &'h mut Vec<Landed>>, to: Option<&str>) {
+    let to = to.filter(|_| inherited::is_readable(view, inheritance));
+    for history in histories {
+        inheritance.name_inherited(history, to);
+        *history = view.changes(history);
+    }
 }
 
-fn planned(sight: &Sight<'_>, inheritance: &Inheritance, steps: &[Step<'_>], history: &[Landed], target: &TargetKey) -> Rollback {
+fn planned(view: &View<'_>, inheritance: &Inheritance, steps: &[Step<'_>], history: &[Landed], target: &TargetKey) -> Rollback {
     let mut returned = inheritance.edits(steps);
-    if returned.iter().any(|one| one.written_in.inherited_from().is_some()) && !inherited::is_readable(sight, inheritance) {
+    if returned.iter().any(|one| one.written_in.inherited_from().is_some()) && !inherited::is_readable(view, inheritance) {
         // This removes the override. The round rejects that if the inherited value has changed since.
         returned = steps.iter().filter_map(Returned::as_written).collect();
     }
@@ -215,7 +217,7 @@ fn planned(sight: &Sight<'_>, inheritance: &Inheritance, steps: &[Step<'_>], his
         returned.iter().map(|one| (one.edit.clone(), one.written_in.clone())).unzip();
     let request = request_for(&edits, &written_in, target);
     Rollback {
-        approval: steps.first().and_then(|step| needed_approval(sight, &step.present.partition_key, &request)),
+        approval: steps.first().and_then(|step| needed_approval(view.sight, &step.present.partition_key, &request)),
         values: returned.into_iter().map(|one| one.shown).collect(),
         environments: inheritance.reached(steps).into_iter().map(str::to_owned).collect(),
         undoes_rollback: steps.iter().any(|step| step.undoes_rollback(history)),
@@ -271,6 +273,9 @@ fn refusal(obstacle: &Obstacle<'_>, named: &str) -> Problem {
         Obstacle::NoEarlierValue => format!("{NO_EARLIER_VALUE} for {named}"),
         Obstacle::NeverHad => format!("the history of {named} does not have this value"),
         Obstacle::SeveralKeys(keys) => format!("several keys of {named} have had this value; name one: {}", keys.join(", ")),
+        Obstacle::NotKept(change) if change.key.contains(NOT_SHOWN) => {
+            format!("you may not read the item {}; ask an approver of this file or an operator to roll it back", place(change))
+        }
         Obstacle::NotKept(change) => {
             let others = "and no value of a file that it cannot read; send the value that you want as a new change";
             format!("Muster has not kept the values of {}; it rolls back no whole file, {others}", place(change))

@@ -11,6 +11,7 @@ use model::ids::TargetKey;
 use model::paths::is_allowed;
 use model::rules::Identity;
 use model::rules::rights::{About, Act, Rights};
+use model::secrets::Audience;
 use model::state::Action;
 use pipeline::service_layouts::{self, ServiceLayouts};
 use shared::StoreError;
@@ -119,6 +120,10 @@ impl<'c> Reach<'c> {
         let by_target = reaches_file && rights.reads_values(&owner.key, &self.target, path);
         let by_change = self.keys.get(path).into_iter().flatten().any(|key| rights.reads_values(&owner.key, &key.target_key, path));
         (by_target || by_change).then_some(owner)
+    }
+
+    pub fn audience(&self, owner: &Partition, path: &str) -> Audience {
+        self.rights.as_ref().map_or(Audience::Trusted, |rights| rights.audience(owner.key.as_str(), path))
     }
 
     pub async fn recorded(&self, store: &Store) -> Result<Recorded, StoreError> {

@@ -2,6 +2,7 @@
 
 use model::ids::{PartitionKey, Principal, ProposalId, SubjectId, TargetKey};
 use model::rows::FromRow;
+use model::secrets::{self, Patterns};
 use model::state::{Action, ProposalStatus};
 use serde_json::{Value, json};
 
@@ -61,7 +62,9 @@ impl Heading {
         more: Value,
     ) -> Statement {
         let key = format!("{action}:{}:{step}", self.proposal_id);
-        (INSERT_AUDIT, (key, action, actor, reason, &self.partition_key, self.facts(status, more).to_string()).into())
+        let mut facts = self.facts(status, more);
+        facts["subject_id"] = secrets::stored::subject(self.subject_id.as_str(), Patterns::NONE).into();
+        (INSERT_AUDIT, (key, action, actor, reason, &self.partition_key, facts.to_string()).into())
     }
 
     /// The event of the proposal's new state.

@@ -11,7 +11,7 @@ use model::ids::SubjectId;
 use model::moment::Moment;
 use model::proposal::Content;
 use model::request::{Base, Change, FileChange, FileEdit};
-use model::secrets::{Patterns, shown_edit, shown_file, stored};
+use model::secrets::{Audience, Patterns, shown_edit, shown_file, stored};
 use model::state::{OwnerVerdict, ProposalStatus};
 use serde_json::json;
 use shared::read::admit::proposal_view::{DecisionView, ProposalView};
@@ -122,8 +122,8 @@ fn as_sent(mut content: Content) -> Content {
 
 /// The stored lines were written before the file was read, so they lack the data of a ConfigMap.
 fn lines(change: Option<&Change>, asked: &[String], values: &[ChangedValue], patterns: &Patterns) -> Vec<String> {
-    let mut lines =
-        asked_from(change.filter(|change| change.sets_values()), |change, file| origin_by_values(change, file, values, patterns), patterns);
+    let origin = |change: &Change, file: &FileEdit| origin_by_values(change, file, values, patterns);
+    let mut lines = asked_from(change.filter(|change| change.sets_values()), origin, patterns, Audience::Trusted);
     lines.extend(asked.iter().skip(lines.len()).map(|line| stored::changes(line, patterns)));
     lines
 }
