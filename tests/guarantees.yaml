@@ -374,8 +374,8 @@
     - says: "Only a current owner can decide, and only once. The requester and the subject cannot decide."
       how: "the INSERT of a decision finds its person, or a group of the token, among the owners; proposal and person are its primary key; a CHECK refuses requester and subject"
       by: [decide]
-      tests: ["admit::approvals::deciding::neither_requester_nor_subject_can_approve", "admit::approvals::deciding::a_person_counts_once_in_any_spelling", "admit::approvals::deciding::a_removed_owner_cannot_decide_and_stops_counting"]
-      mutants: [S-approvals-owner, S-approvals-count, R-approvals-few-approvers]
+      tests: ["admit::approvals::deciding::neither_requester_nor_subject_can_approve", "admit::approvals::deciding::a_person_counts_once_in_any_spelling", "admit::approvals::deciding::a_removed_owner_cannot_decide_and_stops_counting", "admit::approvals::requesters::an_operator_without_a_person_opens_no_proposal"]
+      mutants: [S-approvals-owner, S-approvals-count, R-approvals-few-approvers, R-approvals-hidden-requester]
     - says: "A person with linked names counts once, and never for their own request."
       how: "a change of a link takes an exclusive lock on the lock-out gate; admissions and decisions check their links under that gate"
       by: [link, unlink, decide, admit]

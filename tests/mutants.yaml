@@ -1801,6 +1801,13 @@
   replacement: "false"
   killers: [admit::approvals::asking::a_revoke_never_waits_and_its_own_change_cannot_evade_an_approval]
 
+- id: R-approvals-hidden-requester
+  what: "the last approval admits no proposal that hides its requester"
+  file: shared/src/transactions/admit/proposals/decide.rs
+  text: "!rule.knows_sender(&heading.principal, proposal.requester.as_ref())"
+  replacement: "false"
+  killers: [admit::approvals::requesters::an_open_proposal_that_hides_its_requester_is_not_admitted]
+
 - id: R-approvals-few-approvers
   what: "a proposal can get its approvals"
   file: crates/model/src/rules/judge.rs

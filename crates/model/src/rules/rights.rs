@@ -174,7 +174,7 @@ impl<'c> Rights<'c> {
     }
 
     fn allows_hold(&self, rule: &Rule, about: &About<'_>) -> bool {
-        rule.hold && self.is_for_subject(rule, about) && is_for_file(rule, about)
+        rule.hold && self.is_for_subject(rule, about) && is_for_file(rule, about) && rule.has_places(about.places)
     }
 
     fn has_revoke_rule(&self, about: &About<'_>) -> bool {

@@ -4,6 +4,8 @@ mod asking;
 mod deciding;
 mod ending;
 mod guards;
+mod keys;
+mod requesters;
 mod revoke_keys;
 
 use model::ids::{OperationId, ProposalId};

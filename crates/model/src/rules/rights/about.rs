@@ -1,5 +1,7 @@
 //! The object of an act.
 
+use edits::Edit;
+
 use crate::ids::{PartitionKey, SubjectId, TargetKey};
 use crate::state::Action;
 
@@ -11,6 +13,8 @@ pub struct About<'o> {
     pub target: Option<&'o TargetKey>,
     pub action: Option<Action>,
     pub path: Option<&'o str>,
+    /// Only of a hold: its keys, unless it has the whole file.
+    pub places: Option<&'o [Edit]>,
     pub subject: Option<&'o SubjectId>,
     /// The principal that has sent the request.
     pub requested_by: Option<&'o str>,

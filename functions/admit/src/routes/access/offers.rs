@@ -129,7 +129,8 @@ impl Asking<'_> {
         let has_subject = self.subject.as_ref().map_or(for_self || for_others, |subject| rule.has_subject(person, subject, persons));
         let approvers: Vec<&SubjectId> =
             self.for_whom().map_or_else(|| rule.listed_approvers().collect(), |subject| rule.approvers_of(caller.name(), subject, persons));
-        (has_subject && are_enough(&approvers, rule.needed())).then(|| OfferedRule {
+        let is_decidable = rule.needed() == 0 || rule.knows_requester(caller) && are_enough(&approvers, rule.needed());
+        (has_subject && is_decidable).then(|| OfferedRule {
             name: rule.name.clone(),
             roles: rule.roles.clone(),
             longest_s: rule.longest.map(|longest| longest.0),

@@ -42,6 +42,6 @@ impl Mark {
 impl<'o> About<'o> {
     pub fn hold(one: &'o Mark) -> Self {
         let file = Self::file(&one.partition_key, &one.target_key, &one.path);
-        Self { subject: Some(&one.subject_id), requested_by: Some(one.principal.as_str()), ..file }
+        Self { subject: Some(&one.subject_id), places: one.places.as_deref(), requested_by: Some(one.principal.as_str()), ..file }
     }
 }
