@@ -1271,15 +1271,16 @@
 - id: R-join-awaits-rules
   what: "a partition that requires rules is never without them"
   file: shared/src/transactions/operate/set_partition.rs
-  text: "if awaits_rules &&"
-  replacement: "if false &&"
+  within: "if awaits_rules && !tx"
+  text: "awaits_rules"
+  replacement: "false"
   killers: [operate::ops::rules::a_partition_that_requires_rules_has_empty_ones_until_its_file_comes]
 
 - id: R-join-open-branch
   what: "a partition that needs rules is refused on a branch that works without them"
   file: shared/src/transactions/operate/set_partition.rs
-  text: "&& !awaits_rules"
-  replacement: "&& false"
+  text: "!awaits_rules"
+  replacement: "false"
   killers: [operate::ops::rules::a_new_partition_needs_rules_if_another_has_them]
 
 - id: R-join-rules-of-others
