@@ -14,6 +14,8 @@ pub struct NewRequest {
     pub idempotency_key: Option<String>,
     pub action: Named<Action>,
     pub subject_id: String,
+    /// Empty in a change that leaves the choice of its repository to the server.
+    #[serde(skip_serializing_if = "String::is_empty")]
     pub target_key: String,
     /// For a change without a target: a partition on its branch.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -101,6 +101,9 @@ pub struct Request {
     /// An emergency: only a rule with `break_glass` can allow the request.
     #[serde(default)]
     pub is_break_glass: bool,
+    /// A change that names neither a target nor a partition.
+    #[serde(skip)]
+    pub names_no_repository: bool,
     /// The operator whose order made Muster send this request.
     #[serde(skip)]
     pub ordered_by: Option<SubjectId>,
@@ -188,6 +191,7 @@ impl Request {
             duration_s: None,
             reason: None,
             is_break_glass: false,
+            names_no_repository: false,
             ordered_by: None,
             owes_return: false,
             asked: None,

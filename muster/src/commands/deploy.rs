@@ -116,7 +116,11 @@ impl Options {
         expected: &[FileEdit],
         screen: &Screen,
     ) -> Result<(), Failure> {
-        let body = addressed(body, to);
+        let mut body = addressed(body, to);
+        // The command knows of no second repository, but it may not see all. Without a target, the server checks that only one fits.
+        if self.which.target.is_none() && to.label.repository.is_none() {
+            body.target_key.clear();
+        }
         let answer = self.post(client, &body, screen).await;
         let mut admitted = answer.map_err(|failure| to.label.explain(Self::explained(failure, &body, to, screen)))?;
         to.label.add_to(&mut admitted.json);

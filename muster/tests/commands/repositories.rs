@@ -66,12 +66,12 @@ impl Two {
 async fn each_command_for_files_acts_on_the_repository_of_its_checkout() {
     let two = Two::start().await;
     two.inside("get apps/shop.yaml tag", 0, "v1\nRepository: acme/access").await;
-    two.outside("set apps/shop.yaml tag=v9 --subject shop --sequence 9 --hold", 0, "in acme/team/gitops").await;
+    two.outside(&format!("set apps/shop.yaml tag=v9 --subject shop --sequence 9 --hold --repo {FIRST}"), 0, "in acme/team/gitops").await;
     let set = "set apps/shop.yaml tag=v2 --subject shop --sequence 2 --key build";
     assert_eq!(two.inside(&format!("{set} --wait --json"), 0, "MERGED").await.json()["repository"], SECOND);
     assert_eq!(two.journey.file_on_main(SHOP).as_deref(), Some("tag: v2"));
     two.outside(&format!("{set} --repo {SECOND}"), 0, "requested before").await;
-    two.outside(set, 1, "this --key").await;
+    two.outside(&format!("{set} --repo {FIRST}"), 1, "this --key").await;
 
     let id = two.inside("history apps/shop.yaml --json", 0, SECOND).await.json()[0]["operation_id"].as_str().expect("an id").to_owned();
     two.outside(&format!("why {id}"), 0, "Repository: acme/access").await;
@@ -127,10 +127,10 @@ async fn options_remotes_and_files_choose_the_repository() {
     without_git.current_dir(root.join("tree/apps")).env("PATH", "/nowhere");
     assert_eq!(run(without_git).await.out, "v1\n");
     std::fs::remove_file(root.join(SHOP)).expect("the file exists");
-    for (origin, repository) in [("https://ann:secret@localhost/acme/access/", SECOND), ("ssh://git@localhost:22/ann/gitops", FIRST)] {
-        git(root, &["remote", "set-url", "origin", origin]);
-        two.chooses(set, repository).await;
-    }
+    git(root, &["remote", "set-url", "origin", "https://ann:secret@localhost/acme/access/"]);
+    two.chooses(set, SECOND).await;
+    git(root, &["remote", "set-url", "origin", "ssh://git@localhost:22/ann/gitops"]);
+    two.inside(set, 2, "several repositories take apps/shop.yaml").await;
     for origin in ["https://localhost/other/acme/access", "https://localhost/ann/access"] {
         git(root, &["remote", "set-url", "origin", origin]);
         two.inside(set, 2, "may be a fork of acme/access").await;
@@ -208,6 +208,38 @@ async fn a_checkout_keeps_its_branch_also_after_a_rename_and_a_removal() {
     two.outside("offboard ben -m left --dry-run", 0, "vpn").await;
     two.outside("partition remove second -m over --yes", 0, "Removed").await;
     two.outside("drift", 0, "nothing to compare").await;
+}
+
+#[tokio::test]
+async fn a_change_that_fits_several_repositories_must_name_one() {
+    let two = Two::start().await;
+    let set = "set apps/shop.yaml tag=v2 --sequence 2";
+    for line in [set, "set apps/shop.yaml tag=v2 --branch main", "rollback apps/shop.yaml --yes", "promote shop --from a --to b --yes"] {
+        let refused = two.outside(line, 2, "For acme/access, add --repo acme/access").await;
+        assert!(refused.err.contains("For acme/team/gitops, add --repo acme/team/gitops"), "{refused:?}");
+    }
+
+    let post = async |key: &str, path: &str, more: serde_json::Value| {
+        let mut body = more;
+        body["action"] = json!("change");
+        body["change"] = json!({ "edits": [{ "path": path, "at": ["tag"], "set": format!("v-{key}") }] });
+        let call = reqwest::Client::new().post(format!("{}/requests", two.server.url)).header("Idempotency-Key", key);
+        let answer = call.header("Content-Type", "application/json").body(body.to_string()).send().await.expect("an answer");
+        (answer.status().as_u16(), answer.text().await.expect("a body").replace('\\', ""))
+    };
+    let (status, problem) = post("unnamed", SHOP, json!({})).await;
+    let cures = r#""target_key": "default" for main of acme/team/gitops, or "partition": "second" for main of acme/access"#;
+    assert!(status == 400 && problem.contains(cures), "{status} {problem}");
+    assert_eq!(two.journey.world.count("operation").await, 0);
+
+    assert_eq!(post("first", SHOP, json!({ "target_key": "default" })).await.0, 201);
+    assert_eq!(post("second", SHOP, json!({ "partition": "second" })).await.0, 201);
+    assert_eq!(two.journey.world.count("operation WHERE partition_key = 'second'").await, 1);
+
+    // Only one repository takes this folder.
+    two.outside("partition set default --allow access/ --allow apps/ --allow docs/ -m more", 0, "Changed").await;
+    assert_eq!(post("docs", "docs/site.yaml", json!({})).await.0, 201);
+    two.outside("set docs/other.yaml tag=v2", 0, "in acme/team/gitops").await;
 }
 
 #[tokio::test]

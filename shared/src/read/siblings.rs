@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use model::decide::admit::route::{Sibling, first_home};
+use model::decide::admit::route::{Reach, Sibling, first_home};
 use model::ids::{PartitionKey, TargetKey};
 use model::settings::Settings;
 use serde_json::{Value, json};
@@ -60,6 +60,17 @@ pub(crate) fn by_target(rows: Vec<TargetRow>) -> Result<BTreeMap<TargetKey, Vec<
         all.entry(target).or_default().push(Sibling { key, prefixes, split_from, position });
     }
     Ok(all)
+}
+
+pub(crate) const READ_REACHES: &str = "/* siblings.read_reaches */ \
+    SELECT partition_key, project, target_branch, allowed_prefixes, closed_at IS NULL FROM merge_partition \
+    ORDER BY branch_position, partition_key";
+
+pub(crate) type ReachRow = (PartitionKey, String, String, String, bool);
+
+pub(crate) fn reach((key, repository, branch, prefixes, is_open): ReachRow) -> Result<Reach, StoreError> {
+    let prefixes = if is_open { serde_json::from_str(&prefixes)? } else { Vec::new() };
+    Ok(Reach { key, repository, branch, prefixes })
 }
 
 /// As `shares_branch!`, for settings that may not be stored.

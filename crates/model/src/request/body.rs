@@ -34,6 +34,7 @@ pub(super) struct Body<'j> {
     pub idempotency_key: Option<String>,
     pub subject_id: Option<String>,
     pub target_key: Option<String>,
+    pub names_no_repository: bool,
     pub action: Option<Action>,
     pub expires_at: Option<String>,
     pub attributes: Map<String, Value>,
@@ -102,13 +103,18 @@ impl<'j> Body<'j> {
             action,
             idempotency_key: fields.text("idempotency_key"),
             subject_id: if is_change { fields.text("subject_id") } else { fields.needed("subject_id") },
-            target_key: if is_change { fields.text("target_key").or(Some(NO_TARGET.into())) } else { fields.needed("target_key") },
+            target_key: if is_change { fields.text("target_key") } else { fields.needed("target_key") },
             expires_at: fields.text("expires_at"),
             approval_ref: fields.text("approval_ref"),
             reason: fields.text("reason").map(|text| text.trim().to_owned()).filter(|text| !text.is_empty()),
             ..Self::default()
         };
-        if let Some(key) = fields.text("partition") {
+        let partition = fields.text("partition");
+        if is_change && body.target_key.is_none() {
+            body.target_key = Some(NO_TARGET.into());
+            body.names_no_repository = partition.is_none();
+        }
+        if let Some(key) = partition {
             if !is_change || body.target_key.as_deref() != Some(NO_TARGET) {
                 fields.problems.push(InputError::invalid(
                     "partition",

@@ -160,6 +160,7 @@ impl Request {
             duration_s: parsed.duration_s,
             reason: parsed.reason.map(Self::callers_reason),
             is_break_glass: parsed.break_glass,
+            names_no_repository: parsed.names_no_repository,
             ordered_by: None,
             owes_return: false,
             asked: None,

@@ -116,9 +116,8 @@ def a_command_acts_on_the_repository_of_its_checkout(team: Team) -> None:
         inside.muster(f"set {SHOP} image.tag=v31 -m release {option}", says=second.project)
     same((team.repository.text(SHOP), second.text(SHOP)), (shop_with("v2"), shop_with("v31")))
     get = f"get {SHOP} image.tag"
-    same(
-        [inside.muster(get), team.operator.muster(get), team.operator.muster(f"{get} --repo {second.project}")], ["v31\n", "v2\n", "v31\n"]
-    )
+    named = [team.operator.muster(f"{get} --repo {repository.project}") for repository in (team.repository, second)]
+    same([inside.muster(get), *named], ["v31\n", "v2\n", "v31\n"])
     inside.muster(f"set {SHOP} image.tag=v32 --repo acme/unknown", exits=WRONG, says=second.project)
     inside.muster("revoke otto@example.com reports -m moved", exits=WRONG, says=team.repository.project)
 

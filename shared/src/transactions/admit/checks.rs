@@ -129,7 +129,7 @@ fn check_target_of_branch(request: &Request, target: &Target, state: &StoredStat
     let siblings = state.siblings_of(&request.target);
     let default = state.targets.iter().find(|(key, _)| key.as_str() == NO_TARGET).map(|(_, default)| &default.partition);
     if siblings.iter().any(|one| Some(&one.key) == default) {
-        return Err(format!("a change without a target already goes to the branch of {named}; leave out the partition"));
+        return Err(format!("the target {NO_TARGET} selects the branch of {named}; leave out the partition, and send that target_key"));
     }
     match siblings.iter().min_by_key(|one| one.position) {
         Some(first) if first.key != named => {

@@ -28,7 +28,7 @@ use super::spelled::Spellings;
 use super::stored_state::{Backlog, FirstAnswer, KnownKey, StoredState};
 use super::{Admission, AdmitOutcome, Member};
 use crate::error::StoreError;
-use crate::read::siblings::{self, READ_OF_TARGETS};
+use crate::read::siblings::{self, READ_OF_TARGETS, READ_REACHES};
 use crate::read::spellings::{self, READ_STORED};
 use crate::read::{persons, standing};
 use crate::tx::{Answers, RowsOf, Trip, Tx};
@@ -120,6 +120,10 @@ async fn read(tx: &mut Tx<'_>, members: &[Member], names: &[Names], has_seen_rul
     if !of_changes.is_empty() {
         siblings = Some(read_list(&mut trip, READ_OF_TARGETS, &siblings::asked(of_changes.iter().copied())));
     }
+    let mut reaches = None;
+    if members.iter().any(|one| one.request.names_no_repository) {
+        reaches = Some(trip.read(READ_REACHES, ()));
+    }
     let access_reads = accesses.reads(&mut trip);
     let known_keys = read_list::<KeyRow>(&mut trip, READ_KNOWN_KEYS, &keys.collect());
     let mut creators = None;
@@ -138,6 +142,7 @@ async fn read(tx: &mut Tx<'_>, members: &[Member], names: &[Names], has_seen_rul
         state.backlogs.insert((principal, partition), Backlog { last_turn, waiting });
     }
     state.siblings = siblings::by_target(answers.take_if_asked(siblings)?)?;
+    state.reaches = answers.take_if_asked(reaches)?.into_iter().map(siblings::reach).collect::<Result<_, _>>()?;
     accesses.add(access_reads, &mut answers, &mut state)?;
     for row in answers.take(known_keys)? {
         state.known.insert(row.position, row.known_key()?);

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use model::access_layout::AccessLayout;
 use model::decide::access::belongs::Neighbours;
-use model::decide::admit::route::{Sibling, route};
+use model::decide::admit::route::{Reach, Sibling, route};
 use model::ids::{OperationId, PartitionKey, Principal, ProposalId, SubjectId, TargetKey};
 use model::moment::Moment;
 use model::request::{Change, GrantChange, Request};
@@ -34,6 +34,8 @@ pub(super) struct StoredState {
     pub partitions: BTreeMap<PartitionKey, Partition>,
     /// For the targets of changes: all partitions on the branch.
     pub siblings: BTreeMap<TargetKey, Vec<Sibling>>,
+    /// All partitions, if a change names no repository.
+    pub reaches: Vec<Reach>,
     pub accesses: BTreeMap<(SubjectId, TargetKey), Access>,
     /// Accesses that changed between two statements of the read, so the facts of their grants are missing.
     pub changed_while_read: Vec<(SubjectId, TargetKey)>,

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::iter::successors;
 
 use crate::ids::{PartitionKey, TargetKey};
-use crate::no_target::{is_no_target, partition_in};
+use crate::no_target::{NO_TARGET, is_no_target, partition_in};
 use crate::paths::is_allowed;
 
 /// The partition of a target that is not stored yet.
@@ -41,4 +41,38 @@ pub fn route(target: &TargetKey, home: &PartitionKey, siblings: &[Sibling], path
         Some(&owner) if is_no_target(target.as_str()) || ancestors(owner, siblings).any(|key| key == home) => Ok(owner.clone()),
         Some(_) => Err(format!("{}, but the target {target} belongs to {home}; leave the target out, or name another one", owned())),
     }
+}
+
+/// A partition of any repository.
+#[derive(Debug, Clone)]
+pub struct Reach {
+    pub key: PartitionKey,
+    pub repository: String,
+    pub branch: String,
+    /// Empty if the partition is closed.
+    pub prefixes: Vec<String>,
+}
+
+/// Refuses paths that several repositories take. `all` has the first partition of a branch before its others. `home` is the partition of
+/// the target `default`. The error names the member of the body that selects each branch.
+pub fn check_one_repository(all: &[Reach], home: &PartitionKey, paths: &[&str]) -> Result<(), String> {
+    let fitting: Vec<&Reach> = all.iter().filter(|one| paths.iter().any(|path| is_allowed(path, &one.prefixes))).collect();
+    if fitting.windows(2).all(|pair| pair[0].repository.eq_ignore_ascii_case(&pair[1].repository)) {
+        return Ok(());
+    }
+
+    let mut cures = Vec::new();
+    for one in fitting {
+        let is_on_branch = |other: &&Reach| other.branch == one.branch && other.repository.eq_ignore_ascii_case(&one.repository);
+        let member = if all.iter().filter(is_on_branch).any(|other| other.key == *home) {
+            format!("\"target_key\": \"{NO_TARGET}\"")
+        } else {
+            format!("\"partition\": \"{}\"", all.iter().find(is_on_branch).unwrap_or(one).key)
+        };
+        let cure = format!("{member} for {} of {}", one.branch, one.repository);
+        if !cures.contains(&cure) {
+            cures.push(cure);
+        }
+    }
+    Err(format!("several repositories take the files of this change; send {}", cures.join(", or ")))
 }

@@ -1,6 +1,7 @@
 //! Chooses the repository, the branch and the partition of a command. It reads nothing.
 //!
-//! A target or a partition that the user names decides. Then `--repo` and `--branch` do, then the checkout, and last the first repository.
+//! A target or a partition that the user names decides. Then `--repo` and `--branch` do, then the checkout, and last the first repository,
+//! unless several repositories fit.
 //! If two readings are likely, the result is an error that names both.
 
 #[cfg(test)]
@@ -79,11 +80,30 @@ pub(super) fn choose<'s>(served: &'s Served, question: Question<'_>) -> Result<C
     let here = chooser.of_checkout(default)?;
     match (here, &options.branch, default) {
         (Some(here), ..) => chooser.within(here).map(Choice::Meant),
-        (None, Some(_), Some(default)) => chooser.within(&default.repository).map(Choice::Meant),
+        (None, Some(_), Some(default)) => {
+            check_one_repository(served, need, options)?;
+            chooser.within(&default.repository).map(Choice::Meant)
+        }
         (None, Some(_), None) => Err(wrong("--branch needs --repo, because Muster lists no first repository for you".to_owned())),
         (None, None, Some(default)) if default.is_removed => Err(chooser.removed(default)),
         (None, None, _) => Ok(Choice::Default(default)),
     }
+}
+
+/// For a command that names no repository, and has no checkout that does.
+pub(super) fn check_one_repository(served: &Served, need: Need<'_>, options: &WhichRepository) -> Result<(), Failure> {
+    let why = match need {
+        Need::Files(files) => format!("several repositories take {}", files.0.join(", ")),
+        Need::Branch => "Muster changes several repositories".to_owned(),
+        Need::Access | Need::Partition(_) | Need::PartitionWithAccesses => return Ok(()),
+    };
+    let chooser = Chooser { served, need, options, checkout: None };
+    let mut readings = chooser.fitting();
+    readings.retain(|part| options.branch.as_ref().is_none_or(|branch| part.branch == *branch));
+    if readings.windows(2).all(|pair| pair[0].repository.eq_ignore_ascii_case(&pair[1].repository)) {
+        return Ok(());
+    }
+    Err(chooser.either(&format!("{why}, and no checkout says which one you mean"), &readings))
 }
 
 /// A job without a checkout never selects a repository. It selects its own branch, if the command is for its repository anyway.

@@ -8,6 +8,7 @@ use model::no_target::{NO_TARGET, is_no_target};
 use model::paths::is_allowed;
 
 use super::checkout::Presence;
+use super::choice::check_one_repository;
 use super::{Checkout, Choice, Label, Need, Served, WhichRepository, is_in_checkout, wrong};
 use crate::client::failure::Failure;
 use crate::client::{Client, Connection};
@@ -109,6 +110,7 @@ impl WhichBranch {
                 to.target = part.target_key.clone().ok_or_else(needs_target)?;
             }
             Choice::Default(_) => {
+                check_one_repository(served, need, &self.repository)?;
                 if let Some(note) =
                     checkout.filter(|one| !one.is_only_job).and_then(|checkout| why_default(&checkout, served, files, &to.label))
                 {

@@ -9,7 +9,10 @@ use super::*;
 /// branch and its upstream, `BRANCH+N` for N commits ahead (`-`: also behind), and whether it `lacks` the files or has `made` them.
 /// A `job` has no checkout.
 const CASES: &str = "
-    set apps/a                  |                                  | default
+    set apps/a                  |                                  | !several repositories take apps/a
+    set docs/a                  |                                  | default
+    set docs/a                  | a/shop on:main job               | default
+    set apps/a --branch=main    |                                  | !For a/infra, add --repo a/infra
     set apps/a --branch=staging |                                  | staging
     set apps/a --branch=typo    |                                  | !does not change the branch
     set apps/a --branch=master  |                                  | !--branch takes main, staging
@@ -38,11 +41,11 @@ const CASES: &str = "
     set apps/a                  | a/gitops on:fix main+4 staging+1 | !several branches
     set apps/a                  | a/gitops main+3                  | !several branches
     set apps/a                  | a/gitops on:staging job          | staging
-    set apps/a                  | a/gitops on:fix job              | default
-    set apps/a                  | a/infra on:main job              | default
-    set apps/a                  | a/shop on:staging job            | default
-    set apps/a                  | a/shop on:staging lacks          | default
-    set apps/a                  | a/shop on:staging made           | default
+    set apps/a                  | a/gitops on:fix job              | !several repositories take apps/a
+    set apps/a                  | a/infra on:main job              | !several repositories take apps/a
+    set apps/a                  | a/shop on:staging job            | !several repositories take apps/a
+    set apps/a                  | a/shop on:staging lacks          | !several repositories take apps/a
+    set apps/a                  | a/shop on:staging made           | !several repositories take apps/a
     set apps/a --branch=staging | a/shop on:main lacks             | staging
     set docs/a                  | a/shop on:main                   | default
     set apps/a                  | a/renamed on:main                | !For a/infra, add --repo a/infra
@@ -52,10 +55,10 @@ const CASES: &str = "
     set apps/a                  | a/infra on:main lacks            | !two repositories take that path
     set docs/a                  | a/infra on:main lacks            | default
     set apps/a                  | ann/infra on:main                | !may be a fork of a/infra
-    set apps/a                  | ann/gitops on:main               | default
+    set apps/a                  | ann/gitops on:main               | !several repositories take apps/a
     set apps/a                  | ann/gitops on:staging            | !--branch staging
     set apps/a                  | a/pilot on:main                  | !has removed the partition pilot
-    set apps/a                  | a/pilot on:main lacks            | default
+    set apps/a                  | a/pilot on:main lacks            | !several repositories take apps/a
     set apps/a @default         | a/gitops on:staging              | default
     set apps/a @new             | a/gitops on:staging              | !is new
     set apps/a @infra --branch=staging |                           | !belongs to the branch main
@@ -140,7 +143,11 @@ fn result(served: &Served, command: &str, checkout: Option<&Checkout>) -> String
     let named =
         after("@").map(|key| Named { words: "it", partition: Some(if key == "new" { "default" } else { key }), is_new: key == "new" });
     let options = WhichRepository { repo: after("--repo=").map(str::to_owned), branch: after("--branch=").map(str::to_owned) };
-    match choose(served, Question { need, named, options: &options, checkout }) {
+    let mut chosen = choose(served, Question { need, named, options: &options, checkout });
+    if matches!(chosen, Ok(Choice::Default(_))) {
+        chosen = check_one_repository(served, need, &options).and(chosen);
+    }
+    match chosen {
         Ok(choice) => choice.part().expect("a partition").partition.clone(),
         Err(failure) => format!("!{failure:?}"),
     }
