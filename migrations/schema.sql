@@ -1,7 +1,7 @@
 -- The tables of Muster, as all migrations together make them. A test compares this file with a migrated database.
 -- It is no migration, so do not create a database from it: run `muster migrate`.
 --
--- Newest migration: 64
+-- Newest migration: 65
 --
 --   1. The core: requests, batches and accesses
 --   2. Around the core: partitions, targets, contents and effects
@@ -73,6 +73,7 @@ CREATE TABLE merge_batch (
   is_unfinished     TINYINT NOT NULL DEFAULT 0,                 -- 1: its pipeline hung, was cancelled or lost its runner
   has_passed        TINYINT                                     -- 1: it shows that the pipeline works. 0.6.0 stores only the code
     GENERATED ALWAYS AS (CASE WHEN status = 2 AND without_pass = 0 AND (code IS NULL OR code <> 'already_applied') THEN 1 ELSE 0 END) VIRTUAL,
+  objectors         TEXT COLLATE utf8mb4_bin NULL,              -- JSON: who has requested changes in its merge request
 
   PRIMARY KEY (id),
   -- I1: a partition has at most one active batch. active_slot is NULL after the end, and a unique key allows many NULLs.

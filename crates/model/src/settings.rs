@@ -4,6 +4,7 @@ pub mod apply_checks;
 mod forms;
 pub mod limits;
 mod lists;
+pub mod required_checks;
 
 use places::Places;
 
@@ -74,8 +75,8 @@ pub struct Settings {
     pub allowed_prefixes: Vec<String>,
     /// `None`: Muster's own text.
     pub message_template: Option<String>,
-    /// Checks that must pass besides those that the forge requires. An empty list allows a merge without any check. `None`: the forge
-    /// must require one.
+    /// Checks that must pass besides those that the forge requires. An empty list allows a merge while no check appears. `None`: the
+    /// forge must require one. See also [`required_checks::NO_CHECKS`].
     pub required_checks: Option<Vec<String>>,
     /// Labels of its merge requests.
     pub labels: Vec<String>,

@@ -15,10 +15,10 @@ use std::collections::BTreeMap;
 
 use async_trait::async_trait;
 use model::moment::Moment;
-use model::settings::Settings;
+use model::settings::{Settings, required_checks};
 
 pub use error::{ForgeError, Symptom};
-pub use facts::{Approvals, Hold, JobFailure, Mergeability, MrFacts, MrState, PipelineState, Rerun};
+pub use facts::{Approvals, Hold, JobFailure, Mergeability, MrFacts, MrState, OBJECTION, PipelineState, Rerun};
 pub use files::{Depth, EDITED_BYTES_MAX, ExistingFile, FileAction, FileContent, FileDifference, FolderEntry, PathQuery};
 pub use merging::{
     ArmAnswer, Carried, Comment, CommitAnswer, CommitPlan, Containment, MergeAnswer, MergeRequestPlan, MergeRequestRef, OpenMergeRequest,
@@ -43,7 +43,7 @@ pub struct ProjectRef {
 }
 
 impl ProjectRef {
-    /// Only the checks that the forge requires count.
+    /// The forge must require a check.
     pub fn new(path: impl Into<String>, id: Option<u64>, target_branch: impl Into<String>) -> Self {
         Self { path: path.into(), id, target_branch: target_branch.into(), required_checks: None }
     }
@@ -63,12 +63,22 @@ impl ProjectRef {
 
     /// The checks that the partition adds to those of the forge.
     pub fn named_checks(&self) -> &[String] {
-        self.required_checks.as_deref().unwrap_or_default()
+        required_checks::names(self.required_checks.as_deref().unwrap_or_default())
     }
 
     /// Whether a batch may merge without a check, if the forge requires none.
     pub fn has_no_checks(&self) -> bool {
+        self.expects_no_ci() || self.ignores_checks()
+    }
+
+    /// Whether the partition was set up without a CI. Each check that appears still counts.
+    pub fn expects_no_ci(&self) -> bool {
         self.required_checks.as_ref().is_some_and(Vec::is_empty)
+    }
+
+    /// Whether an operator has declared that only the checks count that the forge requires.
+    pub fn ignores_checks(&self) -> bool {
+        self.required_checks.as_deref().is_some_and(required_checks::ignores_checks)
     }
 }
 
@@ -226,6 +236,12 @@ pub trait Forge: Send + Sync {
 
     /// The merge request, read by itself: by `iid` if known, else the one of `branch`; `None` if there is none.
     async fn observe(&self, project: &ProjectRef, branch: &str, iid: Option<u64>) -> ForgeResult<Option<MrFacts>>;
+
+    /// The accounts whose request for changes is in force, also in a closed merge request.
+    async fn objectors(&self, project: &ProjectRef, iid: u64) -> ForgeResult<Vec<String>>;
+
+    /// The accounts whose approval is in force.
+    async fn approvers(&self, project: &ProjectRef, iid: u64) -> ForgeResult<Vec<String>>;
 
     /// A text that changes when a person reviews, changes or ends the merge request; one call. `None`: only a full look can tell.
     async fn activity(&self, project: &ProjectRef, iid: u64) -> ForgeResult<Option<String>>;

@@ -7,6 +7,7 @@ pub mod accesses;
 pub mod apply;
 pub mod branch;
 pub mod charts;
+pub mod ci;
 pub mod contents;
 pub mod deadline;
 pub mod difference;

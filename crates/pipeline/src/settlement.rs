@@ -12,6 +12,7 @@ mod job_output;
 mod look;
 pub mod moved_files;
 pub mod newer_values;
+pub mod objections;
 mod red_target;
 mod replaced_files;
 pub mod resting;
@@ -193,6 +194,12 @@ async fn act(relay: &Relay, batch: &Batch, observed: &Observed, decided: Decided
             (store.run(&transaction).await?, Some(Progress::Succeeded))
         }
         Next::Fail => {
+            // The merge request is closed, so this read also finds an objection that came during the close.
+            if let Some(facts) = &observed.facts
+                && !objections::store(relay, batch, facts.iid).await?
+            {
+                return Ok(Step::Ended(Progress::Unreachable));
+            }
             let outcome = store.run(&Fail { batch: batch.id, by: signature("settlement") }).await?;
             if matches!(batch.fail_code.as_deref(), Some(VALUE_REPLACED | TARGET_RED | FAILS_EVERYBODY)) {
                 newer_values::replace(store, batch).await?;

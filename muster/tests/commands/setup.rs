@@ -102,7 +102,7 @@ async fn deploy_folders_are_proposed_and_a_later_run_keeps_the_settings() {
     // `doctor` reports that the database of the tests is not durable, so the exit code is 1.
     let done = checkout.setup(TOKEN, &["--yes", "--forge-url", &url]).await;
     for said in [
-        "main of acme/access WITHOUT A CHECK",
+        "main of acme/access at once, until the repository gets a CI",
         "may change: apps/\n",
         "muster set apps/shop/values.yaml image.tag=NEW_VALUE --wait",
         "Muster is set up",
@@ -268,8 +268,8 @@ async fn the_checks_stay_on_if_a_file_or_the_forge_shows_a_ci() {
     checkout.git(&["remote", "set-url", "origin", &format!("{}/{}.git", github.url(), local::github::PROJECT)]).await;
     let is_without_checks = async || {
         let done = checkout.setup(local::github::TOKEN, &[]).await;
-        assert_ne!(done.out.contains("WITHOUT A CHECK"), done.err.contains("requires no status check"), "{done:?}");
-        done.out.contains("WITHOUT A CHECK")
+        assert_ne!(done.out.contains("until the repository gets a CI"), done.err.contains("requires no status check"), "{done:?}");
+        done.out.contains("until the repository gets a CI")
     };
     assert!(is_without_checks().await);
     std::fs::write(checkout.root().join("azure-pipelines.yml"), "trigger: [main]\n").expect("a file");

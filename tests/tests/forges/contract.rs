@@ -5,7 +5,9 @@ mod changes;
 mod conventions;
 mod gitea_only;
 mod jobs;
+mod objections;
 mod queues;
+mod red_checks;
 mod required_checks;
 pub mod reverts;
 mod reviewers;
@@ -29,7 +31,12 @@ use jobs::{
 use local::gitea::User;
 use model::request::blob_id;
 use muster_tests::forge::{TestForge, client, create, merge_request};
+use objections::{an_objection_outlives_a_force_push_and_a_withdrawn_one_does_not, an_objection_outlives_a_withdrawal_and_a_requeue};
 use queues::a_request_that_fails_only_in_the_merge_queue_is_found;
+use red_checks::{
+    a_ci_that_reports_nothing_delays_the_merge_by_a_minute, a_new_ci_is_awaited_and_its_red_check_stops_the_merge,
+    a_repository_without_a_ci_waits_for_no_check, each_check_of_a_new_ci_must_pass, only_a_declaration_lets_a_batch_merge_over_a_red_check,
+};
 use required_checks::{
     a_partition_never_weakens_what_the_forge_requires, a_partition_without_checks_merges_at_the_first_order,
     the_checks_that_a_partition_names_must_pass,
@@ -74,6 +81,11 @@ on_every_forge! {
     a_partition_without_checks_merges_at_the_first_order,
     the_checks_that_a_partition_names_must_pass,
     a_partition_never_weakens_what_the_forge_requires,
+    a_new_ci_is_awaited_and_its_red_check_stops_the_merge,
+    a_ci_that_reports_nothing_delays_the_merge_by_a_minute,
+    a_repository_without_a_ci_waits_for_no_check,
+    each_check_of_a_new_ci_must_pass,
+    only_a_declaration_lets_a_batch_merge_over_a_red_check,
     a_request_that_fails_only_in_the_merge_queue_is_found,
     a_cancelled_pipeline_is_no_failure,
     a_skipped_job_passes_only_if_the_other_jobs_of_its_run_have_passed,
@@ -86,6 +98,8 @@ on_every_forge! {
     a_withdrawn_request_leaves_the_merge_request_and_one_comment_says_so,
     a_newer_value_replaces_an_older_one_before_the_review,
     an_objection_stops_the_merge_and_why_names_the_reviewer,
+    an_objection_outlives_a_withdrawal_and_a_requeue,
+    an_objection_outlives_a_force_push_and_a_withdrawn_one_does_not,
     a_long_wait_for_a_review_reaches_its_goal,
     a_conflict_is_reported,
     a_branch_in_the_way_is_named_and_a_tag_stops_nothing,

@@ -1,5 +1,7 @@
 //! The verdict on the checks of a commit, on forges where the required checks are the pipeline.
 
+mod unnamed;
+
 use std::cmp::Reverse;
 
 use model::settings::apply_checks::ATLANTIS_APPLY;
@@ -123,6 +125,10 @@ pub(super) struct Checks {
     pub optional: Vec<Check>,
     /// The required names without a check.
     missing: Vec<String>,
+    /// The names of the checks in `required` that are there only because they are red.
+    only_red: Vec<String>,
+    /// A commit without a required check passes.
+    needs_none: bool,
 }
 
 impl Checks {
@@ -132,7 +138,7 @@ impl Checks {
         let (required, optional): (Vec<_>, Vec<_>) = all.iter().cloned().partition(|check| names.clone().any(|name| means(name, check)));
         let required: Vec<Check> = required.into_iter().map(|check| check.judged_by_its_run(&all)).collect();
         let missing = names.filter(|name| !required.iter().any(|check| means(name, check))).cloned().collect();
-        Self { required, optional, missing }
+        Self { required, optional, missing, only_red: Vec::new(), needs_none: false }
     }
 
     /// The check that decides.
@@ -166,6 +172,7 @@ impl Checks {
 
     pub fn state(&self) -> PipelineState {
         match self.worst().map(|check| check.state) {
+            None if self.needs_none => PipelineState::Passed,
             None => PipelineState::Absent,
             Some(CheckState::Passed | CheckState::Skipped) if self.missing.is_empty() => PipelineState::Passed,
             Some(CheckState::Passed | CheckState::Skipped | CheckState::Underway) => PipelineState::Underway,
@@ -178,7 +185,8 @@ impl Checks {
     pub fn note(&self) -> Option<String> {
         if let Some(check) = self.worst().filter(|check| check.state > CheckState::Underway) {
             let cause = check.cause.as_ref().map(|name| format!(", and {name} of the same run has not passed")).unwrap_or_default();
-            return Some(format!("the check {} reports {}{cause}", check.name, check.word));
+            let cure = if self.only_red.contains(&check.name) { unnamed::RED_STOPS } else { "" };
+            return Some(format!("the check {} reports {}{cause}{cure}", check.name, check.word));
         }
         let underway = self.required.iter().filter(|check| check.state == CheckState::Underway).map(|check| &check.name);
         if let Some(name) = underway.chain(&self.missing).find(|name| name.starts_with(ATLANTIS_APPLY)) {

@@ -205,6 +205,14 @@ impl Forge for Gitea {
         Ok(facts)
     }
 
+    async fn objectors(&self, project: &ProjectRef, iid: u64) -> ForgeResult<Vec<String>> {
+        Ok(self.repository(project).await?.reviews(iid).await?.objectors)
+    }
+
+    async fn approvers(&self, project: &ProjectRef, iid: u64) -> ForgeResult<Vec<String>> {
+        Ok(self.repository(project).await?.reviews(iid).await?.approvers)
+    }
+
     async fn activity(&self, project: &ProjectRef, iid: u64) -> ForgeResult<Option<String>> {
         self.pull_activity(project, iid).await
     }
@@ -267,7 +275,7 @@ impl Forge for Gitea {
     async fn job_failure(&self, project: &ProjectRef, facts: &MrFacts) -> ForgeResult<JobFailure> {
         let repository = self.repository(project).await?;
         let Some(head) = &facts.head_sha else { return Ok(JobFailure::Running) };
-        Ok(checks::failure(&repository.checks(head, &repository.target().await?.required_checks()).await?))
+        Ok(checks::failure(&repository.head_checks(head, &repository.target().await?).await?.checks))
     }
 
     async fn job_output(&self, project: &ProjectRef, facts: &MrFacts) -> ForgeResult<Vec<JobOutput>> {

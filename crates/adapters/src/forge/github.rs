@@ -207,6 +207,14 @@ impl Forge for GitHub {
         Ok(facts)
     }
 
+    async fn objectors(&self, project: &ProjectRef, iid: u64) -> ForgeResult<Vec<String>> {
+        Ok(self.repository(project).await?.pull(iid).await?.objectors())
+    }
+
+    async fn approvers(&self, project: &ProjectRef, iid: u64) -> ForgeResult<Vec<String>> {
+        Ok(self.repository(project).await?.pull(iid).await?.approvers())
+    }
+
     async fn activity(&self, project: &ProjectRef, iid: u64) -> ForgeResult<Option<String>> {
         self.pull_activity(project, iid).await
     }

@@ -175,6 +175,14 @@ impl Forge for GitLab {
         self.repository(project).observe(branch, iid).await
     }
 
+    async fn objectors(&self, project: &ProjectRef, iid: u64) -> Result<Vec<String>, ForgeError> {
+        self.repository(project).objectors(iid).await
+    }
+
+    async fn approvers(&self, project: &ProjectRef, iid: u64) -> Result<Vec<String>, ForgeError> {
+        self.repository(project).approvers(iid).await
+    }
+
     async fn activity(&self, project: &ProjectRef, iid: u64) -> Result<Option<String>, ForgeError> {
         self.repository(project).activity(iid).await
     }

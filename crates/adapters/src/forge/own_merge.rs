@@ -2,7 +2,7 @@
 
 use std::fmt::Display;
 
-use super::{Hold, MergeAnswer, Mergeability};
+use super::{Hold, MergeAnswer, Mergeability, OBJECTION};
 
 pub(super) fn held(word: &str, awaited: &str) -> Mergeability {
     Mergeability::Held(Hold { word: word.to_owned(), awaited: Some(awaited.to_owned()), lacks_approval: false })
@@ -15,7 +15,7 @@ pub(super) fn held_by_objection(reviewers: &[String]) -> Option<Mergeability> {
         [one] => format!("{one} withdraws the request for changes"),
         several => format!("{} withdraw their requests for changes", several.join(", ")),
     };
-    Some(held("requested changes", &awaited))
+    Some(held(OBJECTION, &awaited))
 }
 
 /// The answer to an order to merge, if the last read of the reviews finds a hold.
@@ -29,7 +29,7 @@ pub(super) fn held_for_approval(word: &str) -> Mergeability {
 
 /// The end of the refusal of a target branch that requires no check.
 pub(super) const CHECKS_SETTING: &str =
-    "Or give the partition the setting required_checks: `--check NAME` for each check, or `--no-checks` for a repository without CI";
+    "Or give the partition the setting required_checks: `--check NAME` for each check, or `--no-checks` to merge also over a red one";
 
 /// Without names, one quick check could pass before the others have begun.
 pub(super) fn held_without_checks() -> Mergeability {

@@ -104,6 +104,11 @@ const CHECKS_MAX: usize = 50;
 const CHECK_CHARACTERS_MAX: usize = 255;
 
 pub(super) fn wrong_checks(names: &[String]) -> Option<String> {
+    use super::required_checks::NO_CHECKS;
+
+    if names.len() > 1 && names.iter().any(|name| name == NO_CHECKS) {
+        return Some(format!("{NO_CHECKS:?} in required_checks means that no check counts; send it alone, or leave it out"));
+    }
     let is_name = |name: &String| {
         (1..=CHECK_CHARACTERS_MAX).contains(&name.chars().count()) && name.trim() == name && !name.contains(char::is_control)
     };

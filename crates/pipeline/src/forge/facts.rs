@@ -70,7 +70,14 @@ pub struct Hold {
     pub lacks_approval: bool,
 }
 
+/// The word of a hold by a reviewer's request for changes.
+pub const OBJECTION: &str = "requested changes";
+
 impl Mergeability {
+    pub fn is_objection(&self) -> bool {
+        matches!(self, Self::Held(hold) if hold.word == OBJECTION)
+    }
+
     pub fn lacks_approval(&self) -> bool {
         matches!(self, Self::Held(hold) if hold.lacks_approval)
     }
@@ -108,6 +115,8 @@ pub struct MrFacts {
     pub pipeline_url: Option<String>,
     /// Which check has failed or is missing, if the forge shows that without more calls.
     pub pipeline_note: Option<String>,
+    /// Its head has no check or pipeline so far.
+    pub lacks_checks: bool,
     pub mergeability: Mergeability,
     /// Given and missing approvals; read only while the forge waits for approvals.
     pub approvals: Option<Approvals>,
@@ -158,7 +167,9 @@ impl MrFacts {
             (_, Some(head)) if head != head_sha => ArmAnswer::ForeignHead { head_sha: head.clone() },
             _ if !self.is_due_to_merge() => ArmAnswer::Waits,
             _ if self.mergeability == Mergeability::Ready => ArmAnswer::Ready,
-            _ => ArmAnswer::NotYet { reason: format!("{name} checks the pull request for conflicts") },
+            _ => ArmAnswer::NotYet {
+                reason: self.pipeline_note.clone().unwrap_or_else(|| format!("{name} checks the pull request for conflicts")),
+            },
         }
     }
 }

@@ -28,6 +28,8 @@ macro_rules! wrap_forge {
                 disarm(project: &ProjectRef, iid: u64) -> MrFacts;
                 withdraw(project: &ProjectRef, iid: u64) -> MrFacts;
                 observe(project: &ProjectRef, branch: &str, iid: Option<u64>) -> Option<MrFacts>;
+                objectors(project: &ProjectRef, iid: u64) -> Vec<String>;
+                approvers(project: &ProjectRef, iid: u64) -> Vec<String>;
                 activity(project: &ProjectRef, iid: u64) -> Option<String>;
                 update_branch(project: &ProjectRef, iid: u64, head_sha: &str) -> Update;
                 ensure_comment(project: &ProjectRef, iid: u64, comment: &Comment) -> ();

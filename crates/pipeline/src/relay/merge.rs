@@ -13,9 +13,13 @@ use shared::transactions::settle::note_progress::NoteProgress;
 
 use super::open::trailer;
 use super::{EffectError, Effected, Performed, Relay, message, project_of};
+use crate::ci::awaits_first_check;
 use crate::contents::base;
 use crate::forge::{ArmAnswer, ForgeResult, MrFacts, MrState, PipelineState, Rerun};
-use crate::settlement::start;
+use crate::settlement::{objections, start};
+
+/// While a CI has reported nothing, Muster looks again after this time.
+const NEXT_LOOK_FOR_CHECK_S: u32 = 5;
 
 impl Relay {
     /// The batch was read just before. So a runner that was frozen until its batch was settled arms nothing.
@@ -43,6 +47,14 @@ impl Relay {
             {
                 let _ = self.store.run(&NoteProgress { batch: batch.id, step: BatchStep::PipelineRunAgain }).await?;
             }
+        }
+        // The settlement orders the merge again after the approval.
+        if !objections::unconvinced(&*self.forge, &batch, iid).await?.is_empty() {
+            return Ok(Performed::Done);
+        }
+        if Box::pin(awaits_first_check(self, &batch, head_sha, seen.filter(|facts| facts.iid == iid))).await? {
+            let why = "the repository has a CI, so Muster waits up to a minute for its first check".to_owned();
+            return Ok(Performed::Later { delay_s: Some(NEXT_LOOK_FOR_CHECK_S), why });
         }
         // The project's rules also apply to merge commits.
         let requested = shared::read::settle::requesters::requested(&self.store, batch.id).await?;

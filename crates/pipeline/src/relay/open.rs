@@ -128,13 +128,15 @@ impl Relay {
         let description = description(&batch, &requested, &members, values, &changes, self.forge.features().description_bytes_max);
         // A template also decides the title, because a project can check it.
         let title = if batch.message_template.is_some() { commit_title } else { description.title.unwrap_or(commit_title) };
+        let mut reviewers = batch.reviewers.clone();
+        reviewers.extend(batch.earlier_objectors.iter().filter(|name| !batch.reviewers.contains(name)).cloned());
         let request = MergeRequestPlan {
             branch: batch.branch(),
             head_sha: head_sha.clone(),
             title,
             description: description.text,
             labels: batch.labels.clone(),
-            reviewers: batch.reviewers.clone(),
+            reviewers,
             repeats_faults: !delivery.attempts.is_multiple_of(ATTEMPTS_FOR_REVIEWERS),
         };
         let opened = self.forge.ensure_merge_request(&project, &request).await?;

@@ -11,6 +11,7 @@ use shared::store::Store;
 use shared::transactions::settle::record_render::Expelled;
 
 use super::moved_files::{self, Checked, Moves};
+use super::objections;
 use crate::forge::{Carried, Containment, Forge, ForgeError, Mergeability, MrFacts, MrState, PipelineState};
 use crate::relay::{EffectError, Relay, project_of};
 
@@ -57,7 +58,7 @@ impl Observed {
 }
 
 pub(super) async fn observe(forge: &dyn Forge, batch: &Batch) -> Observed {
-    match forge.observe(&project_of(batch), &batch.branch(), batch.mr_iid).await {
+    match objections::observe(forge, batch).await {
         Ok(facts) => Observed { merge_request: facts.as_ref().map_or(MergeRequestState::None, |facts| state_of(batch, facts)), facts },
         Err(error) => {
             report(&error, batch);
@@ -81,6 +82,8 @@ fn state_of(batch: &Batch, facts: &MrFacts) -> MergeRequestState {
             pipeline: match facts.pipeline {
                 PipelineState::Failed => Pipeline::Failed,
                 PipelineState::FailedOnTrain => Pipeline::FailedOnTrain,
+                // A merge train cancels its pipeline when Muster takes a merge request off it for an objection.
+                PipelineState::Canceled if facts.mergeability.is_objection() => Pipeline::Open,
                 PipelineState::Canceled => Pipeline::Canceled,
                 PipelineState::Skipped => Pipeline::Skipped,
                 PipelineState::Absent | PipelineState::Underway => Pipeline::Underway,

@@ -12,6 +12,7 @@ use shared::transactions::settle::note_progress::{NoteProgress, NoteProgressOutc
 use shared::transactions::settle::rearm::{Rearm, RepeatedEffect};
 
 use super::look::{Observed, report};
+use super::objections;
 use crate::forge::{Mergeability, MrFacts, MrState, PipelineState};
 use crate::relay::{Relay, RelayReport, project_of};
 
@@ -31,6 +32,10 @@ pub(super) async fn wait(
         // The note comes first, because the event of a new step contains it.
         let note = facts.people_note().or_else(|| facts.pipeline_note.clone()).as_deref().map(clip);
         if note != batch.wait_note {
+            // An operator can end the batch while the forge does not answer, and a person can delete the merge request.
+            if facts.mergeability.is_objection() || !batch.objectors.is_empty() {
+                objections::store(relay, batch, facts.iid).await?;
+            }
             let _ = relay.store.run(&NoteLook { batch: batch.id, found: Found::Note(note) }).await?;
         }
         let step = step.unwrap_or_else(|| step_of(batch, facts, relay.forge.has_auto_merge()));
@@ -92,6 +97,7 @@ fn step_of(batch: &Batch, facts: &MrFacts, has_auto_merge: bool) -> BatchStep {
         _ if batch.step == BatchStep::BranchOutdated => BatchStep::BranchOutdated,
         (_, PipelineState::Failed) => BatchStep::PipelineFailed,
         (_, PipelineState::FailedOnTrain) => BatchStep::PipelineFailedOnTrain,
+        (_, PipelineState::Canceled) if facts.mergeability.is_objection() => BatchStep::WaitsForPeople,
         (_, PipelineState::Canceled) => BatchStep::PipelineCanceled,
         (_, PipelineState::Skipped) => BatchStep::PipelineSkipped,
         _ if facts.mergeability == Mergeability::MaybeConflict => BatchStep::ConflictSuspected,

@@ -118,6 +118,9 @@ impl App {
                 if ready { found.auto_merge.clone() } else { None }
             })
         };
+        if ready.is_some() && self.waits_on_train(iid) {
+            return Ok(());
+        }
         let is_dropped = ready.is_some() && take(&mut self.world().knobs.train_drops);
         if is_dropped {
             self.drop_from_train(iid);

@@ -23,6 +23,8 @@ pub struct Knobs {
     /// Merge requests that a merge train drops. Their pipeline fails together with the changes before them on the train, and they stay
     /// open.
     pub train_drops: u32,
+    /// The pipeline of a merge train runs until it is ended or cancelled. Otherwise the train merges at once.
+    pub slow_trains: bool,
     /// Merge requests claim to have been opened this much earlier.
     pub opened_earlier_s: u64,
     /// The project's path after it was moved. REST also finds it by its number and its old path, GraphQL only by this path.
@@ -96,6 +98,7 @@ impl Default for Knobs {
             branch_pipelines: false,
             child_pipelines: false,
             train_drops: 0,
+            slow_trains: false,
             opened_earlier_s: 0,
             moved_to: None,
             old_path_is_taken: false,

@@ -180,7 +180,7 @@ impl App {
     }
 
     /// Starts a pipeline for the head of a merge request, according to the plan.
-    async fn start_pipeline(&self, seen: &MergeRequest) -> Result<()> {
+    pub async fn start_pipeline(&self, seen: &MergeRequest) -> Result<()> {
         let plan = {
             let mut world = self.world();
             if let Some(found) = world.merge_requests.get_mut(&seen.iid) {
@@ -247,6 +247,24 @@ impl App {
             }
         }
         Ok((problems.join("\n"), longer))
+    }
+
+    /// Whether the pipeline of a slow train has not passed yet. It starts that pipeline, which becomes the head pipeline.
+    pub fn waits_on_train(&self, iid: u64) -> bool {
+        let mut world = self.world();
+        if !world.knobs.project.merge_trains || !world.knobs.slow_trains {
+            return false;
+        }
+        let Some(found) = world.merge_requests.get(&iid) else { return false };
+        if let Some(pipeline) = world.head_pipeline(found).filter(|pipeline| pipeline.runs_on == RunsOn::Train(iid)) {
+            return pipeline.status != Status::Success;
+        }
+
+        let id = world.next_pipeline_id();
+        let pipeline = Pipeline::new(id, RunsOn::Train(iid), found.head.clone(), None);
+        world.pipelines.insert(id, pipeline);
+        self.enter(&mut world, id, Status::Running);
+        true
     }
 
     /// Drops a merge request from its merge train: the train's pipeline fails, and auto-merge is cancelled.

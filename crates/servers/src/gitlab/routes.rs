@@ -67,7 +67,7 @@ fn project_routes() -> Router<Arc<App>> {
         .route("/merge_requests/{iid}/approvals", get(merge_requests::approvals))
         .route("/merge_requests/{iid}/approval_state", get(merge_requests::approval_state))
         .route("/approval_rules", get(merge_requests::approval_rules))
-        .route("/merge_requests/{iid}/pipelines", get(pipelines::of_merge_request))
+        .route("/merge_requests/{iid}/pipelines", get(pipelines::of_merge_request).post(pipelines::start))
         .route("/pipelines", get(pipelines::list))
         .route("/pipelines/{pid}", get(pipelines::get))
         .route("/pipelines/{pid}/cancel", post(pipelines::cancel))

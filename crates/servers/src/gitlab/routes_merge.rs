@@ -8,7 +8,7 @@ use super::{
     knobs::take,
     merge_request::{MergeParams, MergeRequest, MrState, Person},
     params::{Call, Params},
-    pipeline::Status,
+    pipeline::{RunsOn, Status},
     routes_merge_requests::{find, view},
 };
 
@@ -153,12 +153,17 @@ fn merge_params(params: &Params, sha: Option<String>) -> MergeParams {
 }
 
 /// `POST merge_requests/:iid/cancel_merge_when_pipeline_succeeds`: always 201, with the result in the body.
+/// It takes the merge request off a train, and cancels the pipeline of the train, which stays the head pipeline.
 pub(crate) async fn cancel_auto_merge(call: Call) -> ApiResult {
     let found = find(&call).await?;
     let mut world = call.app.world();
     let armed = world.merge_requests.get_mut(&found.iid).filter(|found| found.state == MrState::Opened);
     if let Some(found) = armed.filter(|found| found.auto_merge.is_some()) {
         found.cancelled_merge = found.auto_merge.take();
+        let on_train = RunsOn::Train(found.iid);
+        if let Some(id) = world.pipelines.values().find(|one| one.runs_on == on_train && one.status.is_active()).map(|one| one.id) {
+            call.app.enter(&mut world, id, Status::Canceled);
+        }
         return Ok(created(json!({ "status": "success" })));
     }
     Ok(created(json!({ "status": "error", "message": "Can't cancel the automatic merge", "http_status": 406 })))

@@ -33,6 +33,14 @@ pub(crate) async fn of_merge_request(call: Call) -> ApiResult<Response> {
     Ok(paged(&call, &views))
 }
 
+/// `POST merge_requests/:iid/pipelines`
+pub(crate) async fn start(call: Call) -> ApiResult {
+    let found = find(&call).await?;
+    let id = call.app.world().next_pipeline_id();
+    call.app.start_pipeline(&found).await?;
+    Ok(ok(shown(&call.app, id)?))
+}
+
 /// `GET pipelines?sha=&ref=&status=&source=&order_by=&sort=`
 pub(crate) async fn list(call: Call) -> ApiResult<Response> {
     let Call { app, params, .. } = &call;

@@ -263,6 +263,12 @@ impl StandIn {
         self.app.enter(&mut self.app.world(), id, status);
     }
 
+    /// Starts a pipeline for the head of a merge request, by the present plan.
+    pub async fn start_pipeline(&self, iid: u64) -> Result<()> {
+        let found = self.app.world().merge_requests.get(&iid).cloned();
+        self.app.start_pipeline(&found.ok_or_else(|| anyhow::anyhow!("there is no merge request !{iid}"))?).await
+    }
+
     /// Runs `git` in the bare repository and returns its output without the last line end.
     pub fn git(&self, args: &[&str]) -> Result<String> {
         let mut command = std::process::Command::new("git");

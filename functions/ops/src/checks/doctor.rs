@@ -1,6 +1,7 @@
 //! doctor: checks on the live database, queue and forge everything that Muster depends on, and finds stalled work. Writes nothing.
 
 mod accesses;
+mod ci;
 mod deploy_files;
 mod files;
 mod holds;
@@ -111,6 +112,9 @@ pub async fn examine(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Ans
             let mut is_strict = turns::was_outdated(&relay.store, &partition.key).await?;
             let has_time = Instant::now() < stop_at;
             checks.extend(if has_time { preflight(&*relay.forge, partition, &mut is_strict).await } else { vec![unasked(partition)] });
+            if has_time {
+                checks.extend(ci::check(relay, partition).await?);
+            }
             for risk in unreliable(&partition.settings.apply_checks) {
                 let todo = "let the workflow post a status on the commit that it deploys, and name that status with --applied-by";
                 checks.push(Check::warning(format!("forge.{}", partition.key), risk, todo));

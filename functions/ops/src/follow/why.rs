@@ -11,8 +11,8 @@ use api::{Why, WhyAnswer, WhyFacts};
 use model::decide::settle::settlement::{MERGED_OTHER_CONTENT, OnTarget};
 use model::ids::BatchId;
 use pipeline::forge::MrFacts;
-use pipeline::relay::{Relay, project_of};
-use pipeline::settlement::look;
+use pipeline::relay::Relay;
+use pipeline::settlement::{look, objections};
 use serde_json::Value;
 use shared::StoreError;
 use shared::read::admit::requests;
@@ -52,9 +52,7 @@ fn cause_of(code: Option<&str>, message: Option<&str>) -> String {
 /// The merge request of a batch; `None` if the forge does not answer in time.
 pub(crate) async fn facts(relay: &Relay, batch: BatchId) -> Result<Option<MrFacts>, StoreError> {
     let Some(batch) = shared::read::settle::batch::find(&relay.store, batch).await? else { return Ok(None) };
-    let project = project_of(&batch);
-    let branch = batch.branch();
-    Ok(tokio::time::timeout(FORGE_LIMIT, relay.forge.observe(&project, &branch, batch.mr_iid)).await.ok().and_then(Result::ok).flatten())
+    Ok(tokio::time::timeout(FORGE_LIMIT, objections::observe(&*relay.forge, &batch)).await.ok().and_then(Result::ok).flatten())
 }
 
 /// What people must do before the merge, and who, as the forge answers it.

@@ -6,6 +6,7 @@ mod settings;
 
 use api::ops::orders;
 use api::ops::partitions::{Advice, PartitionView, SetPartitionAnswer};
+use model::settings::required_checks;
 use serde_json::Map;
 
 use crate::client::Client;
@@ -51,7 +52,8 @@ fn show_list(partitions: &[PartitionView], screen: &Screen) {
         }
         notes.extend(settings::freeze(one).map(|windows| format!("freeze: {windows}")));
         match one.required_checks.as_deref() {
-            Some([]) => notes.push("no checks".to_owned()),
+            Some([]) => notes.push("checks: all that appear".to_owned()),
+            Some(names) if required_checks::ignores_checks(names) => notes.push("no checks".to_owned()),
             Some(names) => notes.push(format!("checks: {}", names.join("; "))),
             None => {}
         }
@@ -88,7 +90,7 @@ fn wish(set: &SetPartition) -> Result<orders::SetPartition, Failure> {
         secret_values: set.secret_values.clone(),
         plain_values: set.plain_values.clone(),
         apply_checks: set.apply_checks.clone(),
-        required_checks: (set.no_checks || !set.checks.is_empty()).then(|| set.checks.clone()),
+        required_checks: required_checks::of_options(&set.checks, set.no_checks),
         freeze_windows: (set.no_freeze || !set.freeze.is_empty()).then(|| set.freeze.clone()),
         freeze_time_zone: set.time_zone.clone(),
         closed: set.closed,

@@ -1,5 +1,7 @@
 //! A batch as the relay and the settlement read it.
 
+use std::collections::BTreeSet;
+
 use model::access_layout::AccessLayout;
 use model::batch_step::BatchStep;
 use model::decide::claim::render::Members;
@@ -43,6 +45,12 @@ pub struct Batch {
     pub step_age_s: i64,
     /// As in [`Found`](crate::transactions::settle::note_look::Found).
     pub wait_note: Option<String>,
+    /// Who has requested changes in its merge request, when Muster last read that.
+    #[mysql(json)]
+    pub objectors: Vec<String>,
+    /// The same for the earlier batches of its members. It is read only for an active batch.
+    #[mysql(json)]
+    pub earlier_objectors: Vec<String>,
     pub look_digest: Option<String>,
     /// Seconds since that digest was stored.
     pub look_age_s: Option<i64>,
@@ -127,6 +135,7 @@ impl Batch {
 }
 
 /// [`find`] reads `sibling_merged` separately, because only a batch with an open merge request needs it.
+/// It also reads `earlier_objectors` separately.
 const READ_BATCH: &str = sql!(
     "/* batch.read_batch */ \
     SELECT b.id, b.partition_key, b.claim_token AS token, b.status, b.fail_code, b.fail_cause, b.code, b.message, \
@@ -138,6 +147,7 @@ const READ_BATCH: &str = sql!(
                 WHEN b.runs_since < CURRENT_TIMESTAMP(6) - INTERVAL p.total_s SECOND \
                     THEN {Overdue::Total} ELSE 0 END AS overdue, b.version, \
            TIMESTAMPDIFF(SECOND, b.progress_at, CURRENT_TIMESTAMP(6)) AS step_age_s, \
+           COALESCE(b.objectors, '[]') AS objectors, '[]' AS earlier_objectors, \
            b.wait_note, b.look_digest, TIMESTAMPDIFF(SECOND, b.looked_at, CURRENT_TIMESTAMP(6)) AS look_age_s, \
            TIMESTAMPDIFF(SECOND, b.merge_attempt_at, CURRENT_TIMESTAMP(6)) AS merge_attempt_age_s, FALSE AS sibling_merged, \
            p.project, p.project_id, p.target_branch, p.allowed_prefixes, JSON_ARRAY(p.path_template, p.entry_template) AS layout, \
@@ -164,6 +174,13 @@ const FIND_MERGE_OF_SIBLING: &str = sql!(
         AND (other.status = {BatchStatus::Running} \
           OR other.status = {BatchStatus::Succeeded} AND other.updated_at >= (SELECT created_at FROM merge_batch WHERE id = ?)) LIMIT 1"
 );
+
+const LIST_EARLIER_OBJECTORS: &str = "/* batch.list_earlier_objectors */ \
+    SELECT earlier.objectors FROM merge_batch_request claimed FORCE INDEX (idx_batch) \
+    STRAIGHT_JOIN merge_batch_member past FORCE INDEX (idx_operation) \
+        ON past.operation_id = claimed.operation_id AND past.batch_id < claimed.batch_id \
+    STRAIGHT_JOIN merge_batch earlier FORCE INDEX (PRIMARY) ON earlier.id = past.batch_id \
+    WHERE claimed.batch_id = ? AND earlier.objectors IS NOT NULL";
 
 const FIND_BY_TOKEN: &str = "/* batch.find_by_token */ \
     SELECT b.id, p.project_id FROM merge_batch b JOIN merge_partition p ON p.partition_key = b.partition_key WHERE b.claim_token = ?";
@@ -207,7 +224,16 @@ pub async fn find(store: &Store, id: BatchId) -> Result<Option<Batch>, StoreErro
     let Some(batch) = store.first::<Batch>(READ_BATCH, (id, id)).await? else { return Ok(None) };
     let is_open = batch.status.is_active() && batch.mr_iid.is_some();
     let sibling_merged = is_open && store.first::<i64>(FIND_MERGE_OF_SIBLING, (&batch.partition, id)).await?.is_some();
-    Ok(Some(Batch { sibling_merged, ..batch }))
+    let earlier_objectors = if batch.status.is_active() { earlier_objectors(store, id).await? } else { Vec::new() };
+    Ok(Some(Batch { sibling_merged, earlier_objectors, ..batch }))
+}
+
+async fn earlier_objectors(store: &Store, id: BatchId) -> Result<Vec<String>, StoreError> {
+    let mut all = BTreeSet::new();
+    for names in store.rows::<String>(LIST_EARLIER_OBJECTORS, (id,)).await? {
+        all.extend(serde_json::from_str::<Vec<String>>(&names)?);
+    }
+    Ok(Vec::from_iter(all))
 }
 
 pub async fn find_by_token(store: &Store, token: ClaimToken) -> Result<Option<BatchId>, StoreError> {

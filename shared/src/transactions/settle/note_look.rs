@@ -2,10 +2,12 @@
 //!
 //! Guard for a begin: the batch is active, and no other process has taken the due look.
 //! Guard for a result: the batch is RUNNING, a note is new, and a compared start commit is still that of the batch.
+//! Guard for objectors: the batch is active.
 //! Refusal: `Unchanged`. Lock: batch.
 
 use model::ids::BatchId;
 use model::moment::Moment;
+use serde_json::json;
 
 use crate::sql::sql;
 use crate::tx::{Guarded, Tx, TxResult, commit, outcomes, refuse};
@@ -24,6 +26,8 @@ pub enum Found {
     Hint { is_of_pipeline: bool },
     /// The reviewers or checks that the batch waits for. Requesters read it from the database, because the API calls no forge.
     Note(Option<String>),
+    /// Who has requested changes in the merge request.
+    Objectors(Vec<String>),
     /// The hash of the merge request before a full look.
     Digest(String),
     /// The batch, made on `start_sha`, fits this head of the target branch.
@@ -55,6 +59,13 @@ const SET_NOTE: &str = sql!(
     UPDATE merge_batch SET wait_note = ?, version = version + 1 WHERE id = ? AND status = {BatchStatus::Running} AND NOT (wait_note <=> ?)"
 );
 
+/// A slow process must not replace what the settlement has read after the close.
+const SET_OBJECTORS: &str = sql!(
+    "/* note_look.set_objectors_of_active_batch */ \
+    UPDATE merge_batch SET objectors = ?, version = version + 1 \
+    WHERE id = ? AND status IN ({BatchStatus::Running}, {BatchStatus::Blocked})"
+);
+
 const SET_DIGEST: &str = sql!(
     "/* note_look.set_digest_of_running_batch */ \
     UPDATE merge_batch SET look_digest = ?, looked_at = CURRENT_TIMESTAMP(6), version = version + 1 \
@@ -75,6 +86,7 @@ impl Guarded for NoteLook {
             Found::Due { last_look_at } => tx.write(TAKE_DUE_LOOK, (self.batch, *last_look_at)).await?,
             Found::Hint { is_of_pipeline } => tx.write(SET_HINT, (*is_of_pipeline, self.batch)).await?,
             Found::Note(note) => tx.write(SET_NOTE, (note, self.batch, note)).await?,
+            Found::Objectors(names) => tx.write(SET_OBJECTORS, (json!(names).to_string(), self.batch)).await?,
             Found::Digest(digest) => tx.write(SET_DIGEST, (digest, self.batch)).await?,
             Found::Fit { start_sha, target_sha } => tx.write(SET_FIT, (target_sha, self.batch, start_sha)).await?,
         };

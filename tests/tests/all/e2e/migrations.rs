@@ -146,7 +146,7 @@ async fn the_previous_version_works_after_each_migration() {
 }
 
 /// Admissions use a column of this migration.
-const NEEDED: i32 = 64;
+const NEEDED: i32 = 65;
 
 #[tokio::test]
 async fn requests_land_without_the_last_migration() {

@@ -61,7 +61,7 @@ impl Team {
         .await;
     }
 
-    async fn land(&self, batch: &Batch) {
+    pub async fn land(&self, batch: &Batch) {
         self.tested.let_pipeline_pass(batch.head_sha.as_deref().expect("a head")).await;
         self.batch_when("the merge", |now| now.id != batch.id || now.status == BatchStatus::Succeeded).await;
         assert_eq!(self.muster.batch(batch.id).await.status, BatchStatus::Succeeded);
@@ -85,7 +85,7 @@ impl Team {
         assert_eq!(update, Ok(Update::Started));
     }
 
-    async fn file(&self, path: &str) -> String {
+    pub async fn file(&self, path: &str) -> String {
         self.tested.git(&["show", &format!("main:{path}")]).await.trim().to_owned()
     }
 

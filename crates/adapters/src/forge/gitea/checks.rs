@@ -1,9 +1,10 @@
-//! The required statuses of a commit are its pipeline. Gitea's combined state is not used, because it also counts optional statuses.
+//! The required statuses of a commit are its pipeline. Gitea's combined state is not used, because it also waits for optional ones.
 
 use reqwest::Url;
 use serde::Deserialize;
 
 use super::repository::Repository;
+use super::wire::Branch;
 use crate::forge::checks::{Check, CheckState, CheckedBranch, Checks, Job, RunState};
 use crate::forge::{ForgeResult, JobFailure, TargetHealth};
 
@@ -27,6 +28,14 @@ struct Status {
     status: String,
     description: String,
     target_url: String,
+    updated_at: Option<String>,
+}
+
+/// The checks of a pull request's head.
+pub(super) struct HeadChecks {
+    pub checks: Checks,
+    /// The time of the newest status.
+    pub changed_at: Option<String>,
 }
 
 impl Status {
@@ -94,13 +103,24 @@ fn of_push(pattern: &str) -> String {
 
 impl Repository<'_> {
     pub async fn checks(&self, commit: &str, patterns: &[String]) -> ForgeResult<Checks> {
+        Ok(checks_of(self.statuses(commit).await?, patterns, self.gitea.client.base()))
+    }
+
+    /// The checks that decide about the merge of this commit.
+    pub async fn head_checks(&self, commit: &str, target: &Branch) -> ForgeResult<HeadChecks> {
+        let statuses = self.statuses(commit).await?;
+        let changed_at = statuses.iter().max_by_key(|status| status.id).and_then(|status| status.updated_at.clone());
+        let checks = checks_of(statuses, &target.required_checks(), self.gitea.client.base()).of_merge(self.project);
+        Ok(HeadChecks { checks, changed_at })
+    }
+
+    async fn statuses(&self, commit: &str) -> ForgeResult<Vec<Status>> {
         if commit.is_empty() {
-            return Ok(checks_of(Vec::new(), patterns, ""));
+            return Ok(Vec::new());
         }
         let route = format!("commits/{commit}/status");
         let full = self.gitea.page_size().await?;
-        let statuses = self.list("read the statuses", &route, full, |page: Combined| page.statuses).await?;
-        Ok(checks_of(statuses, patterns, self.gitea.client.base()))
+        self.list("read the statuses", &route, full, |page: Combined| page.statuses).await
     }
 
     /// Also the statuses that a later one has replaced, the newest first.
@@ -131,7 +151,7 @@ impl CheckedBranch for Target<'_> {
     }
 
     async fn checks(&self, commit: &str) -> ForgeResult<Checks> {
-        self.repository.checks(commit, &self.patterns).await
+        Ok(self.repository.checks(commit, &self.patterns).await?.of_target(self.repository.project))
     }
 
     async fn first_parent(&self, commit: &str) -> ForgeResult<Option<String>> {

@@ -9,6 +9,7 @@ use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
 use super::Gitea;
+use super::checks::HeadChecks;
 use super::repository::{Repository, parsed};
 use super::wire::{Branch, FAST_FORWARD_ONLY, Pull, User};
 use crate::forge::checks::CheckState;
@@ -28,6 +29,9 @@ const READ_PULL: &str = "read the pull request";
 const AUTO_MERGE_SET: &str = "pull_scheduled_merge";
 /// Gitea's times have whole seconds, so a second change within this time may leave them as they are.
 const TIME_CERTAIN_AFTER: Duration = Duration::from_secs(2);
+/// A job that needs another one gets its first status a few seconds after the end of that job.
+const NEXT_JOB_APPEARS: Duration = Duration::from_secs(10);
+const JOBS_MAY_FOLLOW: &str = "its checks have passed so far, and Muster waits some seconds for jobs that have no status yet";
 
 /// What the pull request shows by itself.
 fn plain_facts(pull: &Pull) -> MrFacts {
@@ -54,6 +58,7 @@ fn plain_facts(pull: &Pull) -> MrFacts {
         pipeline_id: None,
         pipeline_url: None,
         pipeline_note: None,
+        lacks_checks: false,
         mergeability: Mergeability::Waiting,
         approvals: None,
         is_reviewed: false,
@@ -105,15 +110,23 @@ impl Repository<'_> {
             return Ok(Some(plain));
         }
         let target = self.target().await?;
-        let checks = self.checks(&pull.head.sha, &target.required_checks()).await?;
-        let pipeline = if target.required_checks().is_empty() { PipelineState::Passed } else { checks.state() };
+        let HeadChecks { checks, changed_at } = self.head_checks(&pull.head.sha, &target).await?;
+        let pipeline = checks.state();
         // A close does not stop a merge that has begun, and Gitea does not show such a merge.
         let may_merge = plain.state == MrState::Closed && pipeline == PipelineState::Passed && self.was_just_closed(&pull, reply.clock);
         let state = if may_merge && !self.may_conflict(&pull, &target).await? { MrState::Locked } else { plain.state };
         let is_open = state == MrState::Opened;
         let is_closed = state == MrState::Closed;
-        let Readiness { mergeability, approvals, is_reviewed } =
+        let Readiness { mut mergeability, approvals, is_reviewed } =
             if is_open { self.mergeability(&pull, &target, pipeline).await? } else { Readiness::before_reviews(Mergeability::Waiting) };
+        let mut pipeline_note = checks.note();
+        let is_new = age(changed_at.as_deref(), reply.clock).is_some_and(|age| age < NEXT_JOB_APPEARS);
+        let jobs_may_follow = is_new && !checks.required.is_empty() && target.may_require_hidden_jobs();
+        if jobs_may_follow && pipeline == PipelineState::Passed && mergeability == Mergeability::Ready {
+            // No webhook reports that no job has followed. In this state, the relay asks again by itself.
+            mergeability = Mergeability::Unchecked;
+            pipeline_note = Some(JOBS_MAY_FOLLOW.to_owned());
+        }
         let events = if is_open || is_closed { self.timeline(&pull).await? } else { Vec::new() };
         let last = |kinds: &[&str]| events.iter().rfind(|event| kinds.contains(&event.kind.as_str()));
         let closer = if is_closed { last(&["close"]).and_then(|event| event.user.clone()) } else { None };
@@ -126,7 +139,8 @@ impl Repository<'_> {
             closed_by: closer.map(|user| user.login),
             pipeline,
             pipeline_url: checks.url(),
-            pipeline_note: checks.note(),
+            pipeline_note,
+            lacks_checks: checks.are_none(),
             mergeability,
             approvals,
             is_reviewed,

@@ -26,7 +26,7 @@ pub(super) fn place(url: &str) -> Option<&str> {
 
 impl Repository<'_> {
     pub async fn job_output(&self, commit: &str) -> ForgeResult<Vec<JobOutput>> {
-        let checks = self.checks(commit, &self.target().await?.required_checks()).await?;
+        let checks = self.head_checks(commit, &self.target().await?).await?.checks;
         let mut all = Vec::new();
         for check in checks.failed().take(JOBS_MAX) {
             let job = match check.url.as_deref().and_then(place) {

@@ -19,23 +19,18 @@ pub(super) struct Repository<'g> {
     pub gitea: &'g Gitea,
     pub settings: Arc<Settings>,
     pub target_branch: &'g str,
-    partition_checks: Option<&'g [String]>,
+    pub project: &'g ProjectRef,
 }
 
 impl Gitea {
     pub(super) async fn repository<'g>(&'g self, project: &'g ProjectRef) -> ForgeResult<Repository<'g>> {
         let settings = self.repositories.get_or_read(project, self.settings(project)).await?;
-        Ok(Repository {
-            gitea: self,
-            settings,
-            target_branch: &project.target_branch,
-            partition_checks: project.required_checks.as_deref(),
-        })
+        Ok(Repository { gitea: self, settings, target_branch: &project.target_branch, project })
     }
 
     pub(super) fn repository_as_last_read<'g>(&'g self, project: &'g ProjectRef) -> Option<Repository<'g>> {
         let settings = self.repositories.outdated(project)?;
-        Some(Repository { gitea: self, settings, target_branch: &project.target_branch, partition_checks: None })
+        Some(Repository { gitea: self, settings, target_branch: &project.target_branch, project })
     }
 
     pub(super) async fn recent_repository<'g>(&'g self, project: &'g ProjectRef) -> ForgeResult<Repository<'g>> {
@@ -130,7 +125,8 @@ impl Repository<'_> {
 
     pub async fn target(&self) -> ForgeResult<Branch> {
         let branch = self.branch(self.target_branch).await?.ok_or_else(|| self.lacks(&format!("branch {}", self.target_branch)))?;
-        Ok(Branch { partition_checks: self.partition_checks.map(<[_]>::to_vec), ..branch })
+        let partition_checks = self.project.required_checks.is_some().then(|| self.project.named_checks().to_vec());
+        Ok(Branch { partition_checks, ..branch })
     }
 
     pub fn lacks(&self, what: &str) -> ForgeError {

@@ -46,6 +46,8 @@ struct Event {
 #[derive(Default)]
 pub(super) struct Reviews {
     pub approvals: u64,
+    /// Who has approved, also if the branch's rules do not count that.
+    pub approvers: Vec<String>,
     /// Who has requested changes.
     pub objectors: Vec<String>,
     /// The accounts and teams that were asked, and have not answered.
@@ -95,6 +97,7 @@ impl Repository<'_> {
         for (reviewer, review) in last.into_iter().filter(|(_, review)| !review.dismissed) {
             if review.state == APPROVED {
                 reviews.approvals += u64::from(review.official);
+                reviews.approvers.push(reviewer);
             } else if review.official {
                 reviews.objectors.push(reviewer);
             } else {

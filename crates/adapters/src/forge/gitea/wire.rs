@@ -64,7 +64,7 @@ pub(super) struct Branch {
     /// Only an administrator gets it.
     #[serde(default)]
     pub effective_branch_protection_name: String,
-    /// The setting `required_checks` of the partition.
+    /// The names in the setting `required_checks` of the partition.
     #[serde(skip)]
     pub partition_checks: Option<Vec<String>>,
 }
@@ -96,6 +96,13 @@ impl Branch {
         let all_count = self.lacks_names() || (self.enable_status_check && self.named_checks().is_empty());
         let named = self.named_checks().iter().chain(self.partition_checks.iter().flatten()).cloned();
         named.chain(all_count.then(|| "*".to_owned())).collect()
+    }
+
+    /// Whether a job may count that has no status yet. Gitea gives a waiting job its status only if the protection names it.
+    pub fn may_require_hidden_jobs(&self) -> bool {
+        let required = self.required_checks();
+        let is_own_pattern = |name: &String| name.contains(['*', '?', '[', '{']) && !self.named_checks().contains(name);
+        required.is_empty() || required.iter().any(is_own_pattern)
     }
 }
 

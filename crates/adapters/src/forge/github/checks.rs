@@ -1,4 +1,4 @@
-//! The required check runs and statuses of a commit are its pipeline. GitHub's combined state is not used: it also counts optional ones.
+//! The required check runs and statuses of a commit are its pipeline. GitHub's combined state is not used: it also waits for others.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -105,7 +105,7 @@ impl CheckedBranch for Target<'_> {
     }
 
     async fn checks(&self, commit: &str) -> ForgeResult<Checks> {
-        self.repository.checks(commit, &self.names).await
+        Ok(self.repository.checks(commit, &self.names).await?.of_target(self.repository.project))
     }
 
     async fn first_parent(&self, commit: &str) -> ForgeResult<Option<String>> {

@@ -142,8 +142,20 @@ impl Pull {
 
     /// Without a rule about reviews, GitHub would merge against it.
     pub fn objection(&self) -> Option<Mergeability> {
+        held_by_objection(&self.objectors())
+    }
+
+    pub fn objectors(&self) -> Vec<String> {
+        self.reviewers_in("CHANGES_REQUESTED")
+    }
+
+    pub fn approvers(&self) -> Vec<String> {
+        self.reviewers_in("APPROVED")
+    }
+
+    fn reviewers_in(&self, state: &'static str) -> Vec<String> {
         let name = |review: &Review| review.author.as_ref().map_or_else(|| "a reviewer".to_owned(), |author| author.login.clone());
-        held_by_objection(&self.reviews_in("CHANGES_REQUESTED").map(name).collect::<Vec<_>>())
+        self.reviews_in(state).map(name).collect()
     }
 
     fn mergeability(&self, rules: &Rules, pipeline: PipelineState, needs_no_checks: bool) -> (Mergeability, Option<Approvals>) {
@@ -211,10 +223,11 @@ impl Repository<'_> {
             Some(nodes) => checks_of(nodes, &rules.checks),
             None => self.checks(pull.tested_commit(), &rules.checks).await?,
         };
+        let checks = checks.of_merge(self.project);
         let state = pull.state();
         let queue = pull.queue();
         let needs_no_checks = rules.checks.is_empty() && self.project.has_no_checks();
-        let of_checks = if needs_no_checks { PipelineState::Passed } else { checks.state() };
+        let of_checks = checks.state();
         let (mut mergeability, approvals) = pull.mergeability(&rules, of_checks, needs_no_checks);
         // BLOCKED can be outdated. If Muster can bypass no rule, it is safe to try the merge: GitHub then applies the rules.
         if mergeability == Mergeability::Blocked && !pull.viewer_can_merge_as_admin && self.can_bypass(&rules).await? == Some(false) {
@@ -225,6 +238,8 @@ impl Repository<'_> {
             self.try_call("start the check for conflicts", Method::GET, &format!("pulls/{}", pull.number), None).await?;
         }
         let (pipeline, pipeline_note) = match queue {
+            // The queue heeds only the checks that GitHub requires.
+            Queue::Inside if of_checks == PipelineState::Failed => (of_checks, checks.note()),
             Queue::Inside => (PipelineState::Underway, Some("it is in the merge queue".to_owned())),
             Queue::Dropped => {
                 let reason = pull.removals.nodes.last().and_then(|removal| removal.reason.as_deref()).unwrap_or("no reason");
@@ -255,6 +270,7 @@ impl Repository<'_> {
             pipeline_id: None,
             pipeline_url: checks.url(),
             pipeline_note,
+            lacks_checks: checks.are_none(),
             mergeability,
             approvals,
             is_reviewed: has_reviews || rules.approvals > 0 || pull.review_decision.is_some(),

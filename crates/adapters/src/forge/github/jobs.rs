@@ -38,7 +38,7 @@ impl Repository<'_> {
     /// The required checks that have ended without passing.
     async fn ended_badly(&self, commit: &str) -> ForgeResult<Vec<Check>> {
         let names = self.rules().await?.checks;
-        let mut checks = self.checks(commit, &names).await?.required;
+        let mut checks = self.checks(commit, &names).await?.of_merge(self.project).required;
         checks.retain(|check| check.state >= CheckState::Canceled);
         Ok(checks)
     }

@@ -29,7 +29,7 @@ fn messages(node: &Value) -> String {
 
 impl Repository<'_> {
     pub async fn job_output(&self, commit: &str) -> ForgeResult<Vec<JobOutput>> {
-        let checks = self.checks(commit, &self.rules().await?.checks).await?;
+        let checks = self.checks(commit, &self.rules().await?.checks).await?.of_merge(self.project);
         let nodes = self.contexts("read the output of the checks", OUTPUT, commit).await?;
         let mut all = Vec::new();
         for check in checks.failed().take(JOBS_MAX) {

@@ -30,13 +30,34 @@ struct Reviewer {
     state: String,
 }
 
+#[derive(Debug, Default, Deserialize)]
+struct Given {
+    approved_by: Option<Vec<Approval>>,
+}
+
+#[derive(Debug, Deserialize)]
+struct Approval {
+    user: User,
+}
+
 impl Repository<'_> {
-    /// On GitLab Free, a request for changes does not block the merge, and only this list shows it.
     pub async fn objection(&self, iid: u64) -> ForgeResult<Option<Mergeability>> {
+        Ok(held_by_objection(&self.objectors(iid).await?))
+    }
+
+    /// On GitLab Free, a request for changes does not block the merge, and only this list shows it.
+    pub async fn objectors(&self, iid: u64) -> ForgeResult<Vec<String>> {
         let reply = self.get("list reviewers", &format!("merge_requests/{iid}/reviewers?per_page=100")).await?;
         let reviewers: Vec<Reviewer> = self.found(&reply)?.unwrap_or_default();
         let objectors = reviewers.into_iter().filter(|reviewer| reviewer.state == "requested_changes");
-        Ok(held_by_objection(&objectors.map(|reviewer| reviewer.user.username).collect::<Vec<_>>()))
+        Ok(objectors.map(|reviewer| reviewer.user.username).collect())
+    }
+
+    /// GitLab Free has this route, too.
+    pub async fn approvers(&self, iid: u64) -> ForgeResult<Vec<String>> {
+        let reply = self.get("list approvers", &format!("merge_requests/{iid}/approvals")).await?;
+        let given: Given = self.found(&reply)?.unwrap_or_default();
+        Ok(given.approved_by.into_iter().flatten().map(|approval| approval.user.username).collect())
     }
 
     /// GitLab Free has no approval rules, so nothing waits for an approval there.

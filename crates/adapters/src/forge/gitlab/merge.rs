@@ -184,6 +184,7 @@ mod tests {
             pipeline_id: None,
             pipeline_url: None,
             pipeline_note: None,
+            lacks_checks: false,
             mergeability: Mergeability::Waiting,
             approvals: None,
             is_reviewed: false,

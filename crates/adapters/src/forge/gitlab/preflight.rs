@@ -116,8 +116,7 @@ fn unjudged(settings: &Settings, project: &ProjectRef) -> Option<String> {
         return (settings.only_allow_merge_if_pipeline_succeeds == Some(true)).then(|| sentence.to_owned());
     }
     let sentence = "\"Pipelines must succeed\" is off in the project, so GitLab merges a batch at once if its pipeline has not started yet, \
-         and the result of the pipeline comes too late; turn it on. For a project without CI, set required_checks to an empty list \
-         (`--no-checks`).";
+         and the result of the pipeline comes too late; turn it on. For a project without CI, set required_checks to an empty list.";
     (settings.has_pipelines() && settings.only_allow_merge_if_pipeline_succeeds == Some(false)).then(|| sentence.to_owned())
 }
 

@@ -74,7 +74,7 @@ impl Pipeline {
     }
 
     /// It ran for a merge train, together with the merge requests before it on the train.
-    fn is_of_train(&self) -> bool {
+    pub fn is_of_train(&self) -> bool {
         self.reference.as_deref().is_some_and(|reference| reference.starts_with("refs/merge-requests/") && reference.ends_with("/train"))
     }
 }
@@ -171,6 +171,7 @@ impl MergeRequest {
             closed_by_us,
             pipeline: self.pipeline(),
             pipeline_note: None,
+            lacks_checks: self.pipeline() == PipelineState::Absent,
             mergeability: self.mergeability(),
             iid: self.iid,
             url: self.web_url,

@@ -6,6 +6,7 @@
 use serde_json::json;
 
 use super::repository::Repository;
+use super::wire::Pipeline;
 use crate::forge::{ForgeResult, MrFacts, MrState, PipelineState};
 
 impl Repository<'_> {
@@ -15,7 +16,20 @@ impl Repository<'_> {
             return Ok(facts);
         }
         self.cancel_auto_merge(iid).await?;
+
+        let now = self.must_read(iid).await?;
+        let was_on_train = facts.armed && now.head_pipeline.as_ref().is_some_and(Pipeline::is_of_train);
+        if !was_on_train || now.state() != MrState::Opened || now.is_armed() {
+            return self.facts(now).await;
+        }
+        // GitLab cancels the pipeline of the train. That stays the head pipeline, and cannot run again.
+        self.start_pipeline(iid).await?;
         self.facts_of(iid).await
+    }
+
+    async fn start_pipeline(&self, iid: u64) -> ForgeResult<()> {
+        let reply = self.post("start a pipeline", &format!("merge_requests/{iid}/pipelines"), &json!({})).await?;
+        if reply.is_success() { Ok(()) } else { Err(self.write_error(&reply, &format!("merge request !{iid}"))) }
     }
 
     pub async fn withdraw(&self, iid: u64) -> ForgeResult<MrFacts> {

@@ -3,6 +3,7 @@
 use api::queue::{Lane, MergedBatch, Queue, RequestGroup, RunningBatch, Search};
 use api::{PartitionStatus, StatusView};
 use model::ids::BatchId;
+use model::settings::required_checks;
 use model::state::BatchStatus;
 use shared::read::admit::requests::with_ids;
 use shared::read::operate::queue::{self as read, Finding, Queued};
@@ -67,7 +68,7 @@ impl LaneReader<'_> {
         if members.requests.is_empty() && !self.sight.reads_all_of(partition) {
             return Ok(RunningBatch { members, usual_s, note: None, checks: Vec::new() });
         }
-        let checks = self.partition.settings.required_checks.clone().unwrap_or_default();
+        let checks = required_checks::names(self.partition.settings.required_checks.as_deref().unwrap_or_default()).to_vec();
         Ok(RunningBatch { members, usual_s, note: read::note(self.store, batch).await?, checks })
     }
 

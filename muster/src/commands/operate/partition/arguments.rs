@@ -89,7 +89,7 @@ pub struct SetPartition {
     /// A check that must pass besides those that the forge requires; repeat the option for several checks, which replace the present ones
     #[arg(long = "check", value_name = "NAME")]
     pub checks: Vec<String>,
-    /// The repository has no CI: merge without a check, unless the forge requires one
+    /// Wait for no check, and merge also over a red one, unless the forge requires it
     #[arg(long, conflicts_with = "checks")]
     pub no_checks: bool,
     /// Label of each merge request; repeat the option for several labels, which replace the present ones

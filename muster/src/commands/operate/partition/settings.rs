@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use api::ops::partitions::PartitionView;
 use model::paths::excluded;
 use model::settings::limits::Limits;
+use model::settings::required_checks::ignores_checks;
 use serde::Deserialize;
 use serde_json::json;
 
@@ -35,7 +36,8 @@ pub fn changes(before: Option<&PartitionView>, after: &PartitionView) -> Vec<Str
 fn described(partition: &PartitionView) -> Vec<(&str, String)> {
     let checks = match partition.required_checks.as_deref() {
         None => "those that the forge requires".to_owned(),
-        Some([]) => "none, unless the forge requires one".to_owned(),
+        Some([]) => "those that the forge requires, or else all that appear".to_owned(),
+        Some(names) if ignores_checks(names) => "none, unless the forge requires one".to_owned(),
         Some(names) => names.join(", "),
     };
     let mut all = vec![

@@ -8,6 +8,7 @@ use adapters::forge::{CiSigns, Preflight, ProjectRef};
 use clap::Args;
 use model::paths::{contains, is_allowed};
 use model::settings::apply_checks::ATLANTIS_APPLY;
+use model::settings::required_checks;
 use serde_json::{Value, json};
 
 use super::forge::ChosenForge;
@@ -43,7 +44,7 @@ pub struct Options {
     /// A check that must pass besides those that the forge requires; repeat the option for several
     #[arg(long = "check", value_name = "NAME")]
     checks: Vec<String>,
-    /// Merge without a check, unless the forge requires one [default: if neither the files nor the forge show a CI]
+    /// Wait for no check, and merge also over a red one, unless the forge requires it
     #[arg(long, conflicts_with = "checks")]
     no_checks: bool,
 }
@@ -57,7 +58,7 @@ impl Options {
     pub fn project_or(&self, remote: &Remote, path: &str) -> Result<ProjectRef, Failure> {
         let branch = self.branch.clone().or_else(|| remote.branch());
         let branch = branch.ok_or_else(|| wrong("the checkout does not show the target branch; name it with --branch"))?;
-        let required_checks = (self.no_checks || !self.checks.is_empty()).then(|| self.checks.clone());
+        let required_checks = required_checks::of_options(&self.checks, self.no_checks);
         Ok(ProjectRef { required_checks, ..ProjectRef::new(self.project.as_deref().unwrap_or(path), None, branch) })
     }
 }
@@ -167,7 +168,13 @@ pub fn propose(options: &Options, remote: &Remote, examined: Examined<'_>, askin
     let unpushed = unpushed::find(remote, &project.target_branch, listing.as_ref(), &deploy_files);
     warnings.extend(unpushed.of_all);
 
-    let when = if project.has_no_checks() { "WITHOUT A CHECK, unless the forge requires one" } else { "when the required checks pass" };
+    let when = if project.ignores_checks() {
+        "WITHOUT A CHECK, unless the forge requires one"
+    } else if project.expects_no_ci() {
+        "at once, until the repository gets a CI; then each check must pass"
+    } else {
+        "when the required checks pass"
+    };
     screen.say(&format!("Plan\n  merges into {} of {} {when}", project.target_branch, project.path));
     screen.say(&format!("  may change: {}\n  accesses: {accesses}", in_words(&allowed)));
     for (part, file) in &left_out {

@@ -152,12 +152,13 @@ pub(super) const TABLES: [Table; 16] = [
     },
     Table {
         name: "merge_batch",
-        columns: &[Id, Text, Text, Json, Text],
+        columns: &[Id, Text, Text, Json, Text, Json],
         first: "0",
         window: numbers_of!("merge_batch", "id", "2000"),
-        find: rows_of!("merge_batch", "requested_by, settled_by, message, failed_job, wait_note", "id, version", "id"),
+        find: rows_of!("merge_batch", "requested_by, settled_by, message, failed_job, wait_note, objectors", "id, version", "id"),
         rewrite: "/* forget.rewrite_batch */ \
-            UPDATE merge_batch SET requested_by = ?, settled_by = ?, message = ?, failed_job = ?, wait_note = ?, version = version + 1 \
+            UPDATE merge_batch SET requested_by = ?, settled_by = ?, message = ?, failed_job = ?, wait_note = ?, objectors = ?, \
+                version = version + 1 \
             WHERE id = ? AND version = ?",
     },
     Table {
