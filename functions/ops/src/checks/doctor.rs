@@ -10,6 +10,7 @@ mod lost;
 mod moves;
 mod persons;
 mod rules;
+mod slips;
 
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -149,6 +150,7 @@ pub async fn examine(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Ans
             checks.extend(lost::examine(relay, partition, stop_at.min(Instant::now() + PREFLIGHT_LIMIT)).await?);
             checks.extend(lost::examine_merges(relay, partition, stop_at.min(Instant::now() + PREFLIGHT_LIMIT)).await?);
         }
+        checks.extend(slips::examine(relay, stop_at.min(Instant::now() + PREFLIGHT_LIMIT)).await?);
         checks.extend(layouts::examine(&relay.store).await?);
         checks.extend(accesses::examine_places(relay, stop_at.min(Instant::now() + PREFLIGHT_LIMIT)).await?);
         // These checks make the most calls, so they come last. All partitions share their time.

@@ -189,7 +189,7 @@ async fn the_first_rules_give_a_job_only_versions_and_let_nobody_approve_their_o
     job("promote cart --from staging --to prod --yes --wait", 0, "MERGED").await;
     olga.says("rollback apps/shop.yaml image.tag --reason broken --yes --wait", 0, "MERGED").await;
     let texts = ["apps/shop.yaml", "apps/prod/cart.yaml", "apps/rbac.yaml"].map(|path| journey.file_on_main(path).unwrap_or_default());
-    assert_eq!(texts, ["image:\n  tag: v1\n", "image:\n  tag: v9\n", binding]);
+    assert_eq!(texts, ["image:\n  tag: v1", "image:\n  tag: v9", binding.trim_end()]);
 
     olga.says("grant ann core", 3, "sign in with `muster login`").await;
     let operator = |name: &str| issuer.sign(&json!({ "aud": "page", "sub": name, "preferred_username": name, "groups": ["acme:ops"] }));

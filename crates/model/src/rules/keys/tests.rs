@@ -73,7 +73,7 @@ fn neither_a_whole_file_nor_a_rollback_passes_the_keys() {
     let written_in = json!([{ "path": "apps/shop.yaml", "key": "image.tag", "commit": "a".repeat(40) }]);
     for (change, cause) in [
         (json!({ "files": [{ "path": "apps/shop.yaml", "content": "image: {tag: v2}" }] }), "the whole file"),
-        (json!({ "files": [{ "path": "apps/shop.yaml", "content": null }] }), "the whole file"),
+        (json!({ "files": [{ "path": "apps/shop.yaml", "delete": true }] }), "the whole file"),
         (json!({ "edits": [{ "path": "apps/VERSION", "format": "text", "set": "2" }] }), "the whole file"),
         (json!({ "edits": [tag], "written_in": written_in }), "a rollback"),
     ] {
