@@ -2250,6 +2250,20 @@
   replacement: "IS NOT NULL AND 0"
   killers: [values::recording::costly::secrets::the_patterns_of_a_branch_decide_what_is_shown_and_stored]
 
+- id: R-secret-event-reason
+  what: "the reason in an event quotes only harmless values"
+  file: shared/src/read/settle/events.rs
+  text: "Audience::Wide"
+  replacement: "Audience::Trusted"
+  killers: [scenarios::rights::harmless::events_commits_merge_requests_and_the_log_have_the_tag_but_no_secret]
+
+- id: R-secret-event-values
+  what: "an event has only harmless values"
+  file: shared/src/read/values/asked.rs
+  text: "read_by(Audience::Wide)"
+  replacement: "read_by(Audience::Trusted)"
+  killers: [scenarios::rights::harmless::events_commits_merge_requests_and_the_log_have_the_tag_but_no_secret]
+
 - id: R-values-secret
   what: "the data of a Secret is not kept"
   file: crates/model/src/decide/values.rs
