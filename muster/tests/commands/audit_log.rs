@@ -110,6 +110,7 @@ async fn the_log_tells_a_grant_from_a_revoke_and_keeps_role_and_value() {
         command.current_dir("/");
         run(command).await
     };
+    assert_eq!(command("partition set default --plain owner -m harmless").await.code, Some(0));
     for line in ["grant ann db --role reader --wait", "revoke ann db --wait", "set access/shop.yaml owner=zoe@example.com --wait"] {
         let done = command(line).await;
         assert_eq!(done.code, Some(0), "{line}: {done:?}");

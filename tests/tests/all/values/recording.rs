@@ -247,6 +247,8 @@ async fn the_rollback_of_a_key_without_a_document_leaves_the_key_of_another_docu
 #[tokio::test]
 async fn a_merge_request_and_its_commit_name_the_data_of_a_config_map_but_not_of_a_secret() {
     let journey = shop().await;
+    let declared = crate::places::order(&journey, "set_partition", json!({ "partition": "default", "plain_values": ["data.*"] })).await;
+    assert_eq!(declared["outcome"], "done", "{declared}");
     for (kind, change) in [("ConfigMap", "`hunter2 → hunter3`"), ("Secret", "`→ (not shown)`")] {
         push(&journey, &[(SHOP, &format!("kind: {kind}\ndata:\n  {kind}: hunter2\n"))]).await;
         let before = journey.forge.git(&["rev-parse", "main"]).expect("git");

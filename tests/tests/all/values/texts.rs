@@ -107,6 +107,8 @@ async fn a_message_names_its_revokes_and_no_grant() {
 #[tokio::test]
 async fn a_reviewer_reads_who_asked_why_the_old_and_new_value_and_how_to_withdraw() {
     let journey = shop().await;
+    let declared = crate::places::order(&journey, "set_partition", json!({ "partition": "default", "plain_values": ["note"] })).await;
+    assert_eq!(declared["outcome"], "done", "{declared}");
     land(&journey, role("ann", "reader")).await;
     let mut body = change(&json!([
         { "path": SHOP, "at": ["image", "tag"], "set": "v2" },
