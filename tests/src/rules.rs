@@ -25,6 +25,10 @@ pub fn person(name: &str) -> Identity {
     Identity { kind: Kind::SignedIn, person: Some(subject(name)), ..Identity::named(opaque) }
 }
 
+pub fn operator(name: &str) -> Identity {
+    Identity { is_operator: true, ..person(name) }
+}
+
 /// The API, for which each call without an authorizer comes from this operator.
 pub fn api_of_operator(store: Store, name: &str) -> AdmitState {
     let operators = Some(OperatorRule { claim: "sub".into(), value: name.into() });

@@ -59,8 +59,13 @@ impl Api {
         }
     }
 
-    /// Only [`OLGA`] is an operator, also for grants and revokes.
-    pub fn with_plain_callers(self) -> Self {
+    /// Only [`OLGA`] is an operator, also for grants and revokes. One rule allows each request of each caller.
+    pub async fn with_plain_callers(self, world: &World) -> Self {
+        let rule = json!({
+            "name": "all", "callers": "caller:*", "actions": ["grant", "revoke", "change"], "targets": "*", "subjects": "*", "roles": "*",
+            "paths": "**", "hold": true,
+        });
+        world.set_rules(&json!({ "rules": [rule] }).to_string()).await;
         Self { grants_as_operator: false, ..self }
     }
 

@@ -161,11 +161,8 @@ async fn only_a_caller_who_may_send_the_same_revoke_follows_the_first() {
     let body = json!({ "subject_id": "leaver", "target_key": "db", "action": "revoke", "reason": "dismissed", "approval_ref": "HR-7" });
     let path = format!("/requests/{}", api.post(ALICE, "first", &body).await.text("operation_id"));
 
-    let followed = api.get(BOB, &path).await;
-    assert_eq!((followed.status, &followed.body["status"]), (200, &json!("WAITING")));
-    assert_eq!((&followed.body["reason"], &followed.body["approval_ref"]), (&Value::Null, &Value::Null));
+    assert_eq!(api.get(BOB, &path).await.status, 404, "without rules, only an operator may send it");
     assert_eq!(api.get(ALICE, &path).await.text("reason"), "dismissed");
-    assert_eq!(api.delete(BOB, &path).await.status, 404);
 
     let rules = "rules:
   - {name: leavers, actions: revoke, targets: db, subjects: leaver, callers: 'person:hana'}
@@ -176,4 +173,8 @@ async fn only_a_caller_who_may_send_the_same_revoke_follows_the_first() {
     for (name, status) in [("hana", 200), ("gus", 404), ("jo", 404)] {
         assert_eq!(api.call(&person(name), "GET", &path, None).await.status, status, "{name}");
     }
+    let followed = api.call(&person("hana"), "GET", &path, None).await;
+    assert_eq!(followed.body["status"], "WAITING");
+    assert_eq!((&followed.body["reason"], &followed.body["approval_ref"]), (&Value::Null, &Value::Null));
+    assert_eq!(api.call(&person("hana"), "DELETE", &path, None).await.status, 404);
 }

@@ -117,7 +117,7 @@ async fn a_body_can_have_at_most_256_kib() {
 #[tokio::test]
 async fn a_refusal_contains_the_state_that_caused_it() {
     let world = World::new().await.with_target("full", "default", Some(0)).await;
-    let api = Api::of(&world);
+    let api = Api::of(&world).with_plain_callers(&world).await;
     let id = api.grant(ALICE, "carol").await;
     let held = api.post(BOB, "k", &grant_body("carol")).await;
     assert_eq!(held.problem(), (409, "binding-held".to_owned()));

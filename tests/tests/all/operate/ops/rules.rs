@@ -269,7 +269,7 @@ async fn a_new_partition_needs_rules_if_another_has_them() {
     let created = order(&journey, "set_partition", wish.clone()).await;
     assert!(created["warnings"].to_string().contains("muster rules off --partition second"), "{created}");
     order(&journey, "set_target", json!({ "target_key": "web", "partition": "second" })).await;
-    let operator = model::rules::Identity { is_operator: true, ..muster_tests::rules::person("olga") };
+    let operator = muster_tests::rules::operator("olga");
     let grant = async || format!("{:?}", journey.world.ask(&operator, muster_tests::grant("ann", "web")).await);
     assert!(grant().await.contains("has no rules yet"));
 

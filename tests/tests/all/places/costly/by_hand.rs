@@ -379,7 +379,7 @@ async fn a_revoke_waits_only_for_the_repositories_that_may_have_its_target() {
 async fn a_revoke_of_a_removed_entry_stores_its_key_only_after_the_branch_was_read() {
     let journey = adopted("ann: reader, ben: reader").await;
     edit(&journey, "ben: reader").await;
-    let member = muster_tests::rules::asking(&muster_tests::rules::person("hana"), revoke("ann", "core"));
+    let member = muster_tests::rules::asking(&muster_tests::rules::operator("hana"), revoke("ann", "core"));
 
     for (doubts_stored_names, name, keys) in [(true, "binding_held", 0), (false, "replayed", 1)] {
         let terms = Terms { doubts_stored_names, ..Terms::default() };

@@ -1,7 +1,7 @@
 //! Names as people type them, and the verdict of an offboarding.
 
 use muster_tests::journey::Journey;
-use muster_tests::rules::person;
+use muster_tests::rules::operator;
 use muster_tests::*;
 use serde_json::{Value, json};
 
@@ -64,7 +64,7 @@ async fn an_unknown_name_is_not_gone_while_a_similar_one_has_access() {
 #[tokio::test]
 async fn a_link_and_a_request_get_the_form_that_the_list_has() {
     let journey = teams().await;
-    let send = async |request| format!("{:?}", journey.world.ask(&person("olga"), request).await);
+    let send = async |request| format!("{:?}", journey.world.ask(&operator("olga"), request).await);
     send(grant("@fox9", "core")).await;
     finish(&journey).await;
     assert_eq!(journey.world.count("operation WHERE message LIKE '%a second entry%'").await, 1);

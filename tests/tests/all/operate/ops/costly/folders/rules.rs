@@ -45,6 +45,7 @@ async fn rules_are_on_for_all_partitions_of_a_branch_or_for_none() {
     let mut next = sibling("next", &["next/"]);
     next["target_branch"] = json!("next");
     done(&journey, "set_partition", next).await;
+    done(&journey, "set_rules", json!({ "partition": "next", "on": false })).await;
     refused(&journey, "set_partition", json!({ "partition": "later", "target_branch": "next" }), "have no rules").await;
     done(&journey, "set_rules", json!({ "partition": "prod", "on": false })).await;
     assert_eq!(world.count("rule_set").await + world.count("owner").await, 0);
