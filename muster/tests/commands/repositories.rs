@@ -237,7 +237,10 @@ async fn a_change_that_fits_several_repositories_must_name_one() {
     assert_eq!(two.journey.world.count("operation WHERE partition_key = 'second'").await, 1);
 
     // Only one repository takes this folder.
-    two.outside("partition set default --allow access/ --allow apps/ --allow docs/ -m more", 0, "Changed").await;
+    two.journey
+        .world
+        .sql(r#"UPDATE merge_partition SET allowed_prefixes = '["access/", "docs/"]' WHERE partition_key = 'default'"#, ())
+        .await;
     assert_eq!(post("docs", "docs/site.yaml", json!({})).await.0, 201);
     two.outside("set docs/other.yaml tag=v2", 0, "in acme/team/gitops").await;
 }

@@ -96,6 +96,25 @@ async fn a_hold_passes_the_requests_with_an_objection() {
     merges_after_approval(&team, &held_after(&team, &of_hold).await).await;
 }
 
+#[tokio::test]
+async fn a_replaced_value_with_an_objection_does_not_return() {
+    for (has_objection, requests) in [(false, 3), (true, 2)] {
+        let team = Team::new(ForgeKind::GitHub).await;
+        let replaced = team.deploy("shop", "v2").await;
+        let first = team.opened_after(None).await;
+        if has_objection {
+            team.tested.request_changes(iid(&first)).await;
+        }
+        team.muster.order("requeue", json!({ "batch_id": first.id })).await;
+        let newer = team.deploy("shop", "v3").await;
+        assert_eq!(team.muster.status_of(&replaced).await, "CLOSED");
+
+        team.muster.order("withdraw", json!({ "operation_id": newer })).await;
+        team.muster.round().await;
+        assert_eq!(team.muster.world.count("operation").await, requests);
+    }
+}
+
 /// The id of the pipeline of the train that the merge request has joined.
 async fn join_train(team: &Team, batch: &Batch) -> u64 {
     let pipeline = || team.tested.gitlab().merge_requests().pop()?.pipeline;

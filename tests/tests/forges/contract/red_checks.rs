@@ -67,7 +67,7 @@ pub async fn a_new_ci_is_awaited_and_its_red_check_stops_the_merge(kind: ForgeKi
         team.tested.gitlab().set_pipeline(PipelinePlan::fail(Duration::ZERO));
         team.tested.gitlab().start_pipeline(batch.mr_iid.expect("a merge request")).await.expect("a pipeline");
     } else {
-        team.tested.let_pipeline_fail(head).await;
+        report(&team.tested, kind, head, "build", "failure").await;
     }
 
     team.batch_when("the end of the batch", |now| now.id != batch.id || !now.status.is_active()).await;

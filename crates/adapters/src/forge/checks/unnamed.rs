@@ -72,7 +72,9 @@ impl Checks {
         self.needs_none = !self.has_names() && unnamed != Unnamed::StopsIfRed;
 
         let all = [&self.required[..], &self.optional[..]].concat();
-        for check in self.optional.extract_if(.., |check| unnamed.counts(check)) {
+        // A required check already stands for its cause.
+        let causes: Vec<String> = self.required.iter().filter_map(|check| check.cause.clone()).collect();
+        for check in self.optional.extract_if(.., |check| unnamed.counts(check) && !causes.contains(&check.name)) {
             let mut check = check.judged_by_its_run(&all);
             // Only the end of its run shows whether more jobs follow, and whether a job was allowed to fail.
             if run_state(&check) == Some(RunState::Underway) {
