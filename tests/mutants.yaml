@@ -5326,6 +5326,20 @@
   replacement: "FALSE"
   killers: [contract::github::an_objection_outlives_a_withdrawal_and_a_requeue]
 
+- id: S-objected-value-stays-away
+  what: "a replaced value with an objection is not sent again"
+  statement: send_again.read_replaced_request
+  text: "earlier.objectors <> '[]'"
+  replacement: "FALSE"
+  killers: [contract::objections::a_replaced_value_with_an_objection_does_not_return]
+
+- id: S-several-repositories
+  what: "a change that fits several repositories must name one"
+  statement: siblings.read_reaches
+  text: "closed_at IS NULL"
+  replacement: "FALSE"
+  killers: [http::repositories::a_change_that_fits_two_repositories_must_name_one]
+
 - id: S-look-taken-once
   what: "one process gets a due look"
   statement: note_look.take_due_look_at_active_batch
