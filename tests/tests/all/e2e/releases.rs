@@ -5,6 +5,7 @@ mod history;
 mod open_work;
 mod order;
 mod unread_work;
+mod waiting_changes;
 
 use std::fs::File;
 use std::process::Command;
