@@ -99,7 +99,7 @@ async fn a_text_that_does_not_get_the_expected_type_is_refused() {
     let clean = set(&["port=080", "replicas=03", "workerCount=many", "--wait"]).await;
     assert!(clean.code == Some(0) && !clean.err.contains("Warning"), "{clean:?}");
     assert_fails(&set(&["zip=01234"]).await, 1, "the new value begins with 0 or +, so you may mean a number or a text");
-    assert_fails(&set(&["threads=3"]).await, 1, "(on the command line: write KEY:=NUMBER; write KEY:='\"TEXT\"')");
+    assert_fails(&set(&["threads=3"]).await, 1, "(on the command line: write KEY:='\"TEXT\"'; write KEY:=NUMBER)");
     assert_eq!(set(&[r#"zip:="01234""#, "--wait"]).await.code, Some(0));
     assert_eq!(set(&["threads:=3", "--wait"]).await.code, Some(0));
     let after = "replicas: 3\nenabled: false\nport: 80\nzip: \"01234\"\nworkerCount: many\nthreads: 3";
@@ -191,7 +191,7 @@ async fn set_shows_its_diff_and_explains_wrong_input_without_a_server() {
         (&["eu.yaml", "tag=v2"], 1, "is a symbolic link"),
         (&["eu/shop.yaml", "tag=v2"], 1, "is a symbolic link"),
         (&["chart.yaml", "tag=v2"], 1, "line 2 is part of a template"),
-        (&["shop.yaml", "g++=12"], 0, "would be added: apps/production/shop.yaml: g++"),
+        (&["shop.yaml", "g++:=12"], 0, "would be added: apps/production/shop.yaml: g++"),
         (&["shop.yaml", "tag+=a"], 1, "write 'KEY[+]=TEXT'"),
         (&["shop.yaml", "all[+]=a", "all[-]=a"], 2, "set twice"),
         (&["shop.yaml", "all[+]=a", "--was", "b"], 2, "cannot have a condition"),

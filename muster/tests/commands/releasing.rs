@@ -28,7 +28,11 @@ async fn tried_with(before: &str, words: &[&str]) -> Result<String, String> {
     if done.code != Some(0) {
         return Err(done.err);
     }
-    let edits: Vec<model::request::FileEdit> = serde_json::from_value(done.json()["request"]["change"]["edits"].clone()).expect("edits");
+    let mut sent = done.json()["request"]["change"]["edits"].take();
+    for edit in sent.as_array_mut().expect("edits") {
+        edit.as_object_mut().expect("an edit").remove("insist");
+    }
+    let edits: Vec<model::request::FileEdit> = serde_json::from_value(sent).expect("edits");
     let mut edits: Vec<edits::Edit> = edits.into_iter().map(|file| file.edit).collect();
     let keep_type: Vec<usize> = serde_json::from_value(done.json()["request"]["change"]["keep_type"].clone()).unwrap_or_default();
     for position in keep_type {

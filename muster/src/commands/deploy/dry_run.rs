@@ -71,6 +71,10 @@ pub(super) fn rendered(location: &Location, change: &Change, screen: &Screen) ->
     }
     check_doubtful_texts(change, &base, screen).map_err(wrong)?;
     let mut found = change.clone();
+    // The target branch may have a file that the working tree lacks, so its edits are not judged as those of a new file.
+    for file in found.writes_mut().edits.iter_mut().filter(|file| missing.contains(&file.path.as_str())) {
+        file.edit.create = false;
+    }
     let refused = |why: &str| Failure::new(Kind::No, format!("with the files of your working tree: {}", options::with_hints(why)));
     if let Some((_, unclear)) = keep_types([&mut found], &base).pop_first() {
         return Err(refused(&unclear.to_string()));
