@@ -110,7 +110,10 @@ async fn attempt(site: &Site, caller: &str, action: Action) -> (u16, Value) {
         Action::ReplaceList => send(caller, write(LIST, "members: [eve]\n")).await,
         Action::CreateList => send(caller, write("teams/admins.yaml", "members: [eve]\n")).await,
         Action::WriteRules => send(caller, write(model::rules::FILE, "rules: []\n")).await,
-        Action::ReadValue => site.call(caller, "POST", "/ops", &json!({ "action": "get", "path": SHOP, "at": ["image", "tag"] })).await,
+        Action::ReadValue => {
+            site.call(caller, "POST", "/ops", &json!({ "action": "get", "target_key": "default", "path": SHOP, "at": ["image", "tag"] }))
+                .await
+        }
         Action::Operate => site.call(caller, "POST", "/ops", &json!({ "action": "list_partitions" })).await,
     }
 }
