@@ -366,6 +366,11 @@
       mutants: [R-refused-is-halved]
 - about: "Rules and approvals"
   rows:
+    - says: "Without rules, only an operator grants, revokes, or replaces the hold of another caller."
+      how: "the admission asks the table of rights"
+      by: [admit]
+      tests: ["scenarios::rights::without_rules::only_an_operator_grants_and_revokes", "scenarios::rights::without_rules::a_caller_ends_and_replaces_only_its_own_holds"]
+      mutants: [R-rights-only-operators-grant, R-rights-holds-of-others]
     - says: "With rules, a caller's request is admitted only if a rule allows its result."
       how: "one pure function judges the completed request; the partition's version guards the rules"
       by: [admit, store_rules]
