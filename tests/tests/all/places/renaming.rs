@@ -1,7 +1,7 @@
 //! A person has a new login, and a colleague renames the entries by hand.
 
 use muster_tests::probes::{At, Pause};
-use muster_tests::rules::{asking, person};
+use muster_tests::rules::{asking, operator};
 use muster_tests::{grant, revoke};
 use pipeline::branch::follow_all;
 use shared::transactions::admit::{AdmitOutcome, Terms, admit_one};
@@ -140,7 +140,7 @@ async fn a_grant_during_the_read_of_a_rename_adds_no_second_entry() {
     link(&journey).await;
     push(&journey, &[(CORE, "reader: [ann, kim-new]\nadmin: [ben]\n")]).await;
 
-    let raising = || asking(&person("ben"), grant_with("kim-new", "core", json!({ "attributes": { "role": "admin" } })));
+    let raising = || asking(&operator("ben"), grant_with("kim-new", "core", json!({ "attributes": { "role": "admin" } })));
     // The first read is the short one for a new access, which lacks this statement.
     let second_read = Pause::new("admit", At::Named("admit.read_targets"));
     let store = journey.world.store_probed(second_read.clone());

@@ -80,7 +80,9 @@ impl Scene {
 
     /// Sends a request that must be admitted or proposed, and returns its path.
     async fn asked(&self, who: &Identity, body: &Value) -> String {
-        let answer = self.post(who, body).await;
+        // Only an operator grants there. The sender reads its request later without that right.
+        let sender = Identity { is_operator: who.is_operator || body["target_key"] == "db-other", ..who.clone() };
+        let answer = self.post(&sender, body).await;
         assert!(matches!(answer.status, 201 | 202), "{answer:?}");
         answer.header("location").expect("a location").to_owned()
     }

@@ -97,7 +97,8 @@ async fn a_request_follows_rules_that_are_turned_on_or_changed_after_its_read() 
         if let Some(rules) = before {
             world.set_rules(rules).await;
         }
-        let admission = AdmitGroup { members: vec![asking(&person(ANN), role(ANN, "reader", 1))], strict_targets: false };
+        let ann = muster_tests::rules::operator(ANN);
+        let admission = AdmitGroup { members: vec![asking(&ann, role(ANN, "reader", 1))], strict_targets: false };
         let outcomes = around(&world, &admission, write, world.set_rules(strict)).await;
         assert!(matches!(outcomes[..], [AdmitOutcome::NotAllowed { .. }]), "{outcomes:?}");
     }

@@ -2,7 +2,7 @@
 
 use model::ids::OperationId;
 use model::state::{AccessStatus, FailCause};
-use muster_tests::rules::{asking, person};
+use muster_tests::rules::{asking, operator, person};
 use muster_tests::{AdmitGroup, World, begin_fail, fail, grant, principal, revoke, withdraw};
 use shared::transactions::admit::{AdmitOutcome, Member, Terms, admit_all, admit_or_rehearse};
 use shared::transactions::settle::close_failed::CloseFailed;
@@ -38,7 +38,7 @@ async fn revoke_and_grant_again(world: &World) {
 }
 
 fn bobs_revoke() -> Member {
-    asking(&person(BOB), revoke(ANN, "db"))
+    asking(&operator(BOB), revoke(ANN, "db"))
 }
 
 /// A later call with the same key and the same body.
@@ -65,7 +65,7 @@ async fn a_repeated_revoke_that_has_met_another_spares_a_newer_access() {
     let other = Member { request: grant(BOB, "db"), ..again(&second) };
     assert_eq!(world.ask_as(other).await, AdmitOutcome::KeyReused { operation: first });
 
-    let of_ann = Member { key: second.key.clone(), ..asking(&person(ANN), revoke(ANN, "db")) };
+    let of_ann = Member { key: second.key.clone(), ..asking(&operator(ANN), revoke(ANN, "db")) };
     assert_eq!(world.ask_as(of_ann).await.name(), "admitted");
     world.assert_invariants().await;
 }
@@ -222,7 +222,7 @@ async fn an_item_is_overtaken_under_a_linked_name() {
     for name in [ANN, "owl42"] {
         world.sql("INSERT INTO person_name (name, spelled, person) VALUES (?, ?, ?)", (name, name, ANN)).await;
     }
-    let call = [bobs_revoke(), asking(&person(BOB), grant("owl42", "db"))];
+    let call = [bobs_revoke(), asking(&operator(BOB), grant("owl42", "db"))];
 
     assert_eq!(outcomes_of_call(&world, &call).await, ["overtaken", "admitted"]);
     assert_eq!(outcomes_of_call(&world, &call).await, ["overtaken", "replayed"]);
@@ -232,7 +232,7 @@ async fn an_item_is_overtaken_under_a_linked_name() {
 async fn single_calls_in_one_group_do_not_overtake_each_other() {
     let world = World::new().await;
 
-    let answers = admit_all(&world.store(), &[bobs_revoke(), asking(&person(BOB), grant(ANN, "db"))], Terms::default()).await;
+    let answers = admit_all(&world.store(), &[bobs_revoke(), asking(&operator(BOB), grant(ANN, "db"))], Terms::default()).await;
 
     assert_eq!((answers[0].as_ref().expect("an outcome").name(), world.count("revoke_key").await), ("binding_held", 0));
 }

@@ -31,7 +31,7 @@ async fn only_operators_see_gitlabs_message_about_a_file() {
 #[tokio::test]
 async fn only_operators_see_the_pause_reason_and_other_requesters() {
     let world = World::new().await;
-    let api = Api::of(&world);
+    let api = Api::of(&world).with_plain_callers(&world).await;
     let first = api.grant(ALICE, "ann").await;
     let held = async |who: &str| api.post(who, "another-key", &grant_body("ann")).await.body["binding"]["operation_id"].clone();
     assert_eq!((held(ALICE).await, held(BOB).await, held(OLGA).await), (json!(first), json!(null), json!(first)));

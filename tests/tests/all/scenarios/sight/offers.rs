@@ -15,14 +15,15 @@ async fn the_offers_are_the_open_targets_that_a_caller_may_ask_for() {
     let sue = person("sue");
     let job = caller(Kind::Job, "job");
     for (who, query, expected) in [
-        (&sue, "search=", "DB-Ü db db-other wiki"),
-        (&sue, "search=Db-", "DB-Ü db-other"),
+        (&sue, "search=", "DB-Ü db wiki"),
+        (&sue, "search=Db-", "DB-Ü"),
+        (&person("olga"), "search=other", "db-other"),
         (&sue, "search=%C3%BC", "DB-Ü"),
         (&sue, "search=%25", ""),
-        (&sue, "subject=ann@example.com", "DB-Ü db db-other"),
+        (&sue, "subject=ann@example.com", "DB-Ü db"),
         (&sue, "target=db-new", "db-new"),
         (&sue, "target=vault", "vault"),
-        (&person("rita"), "search=", "DB-Ü db db-other shop vault wiki"),
+        (&person("rita"), "search=", "DB-Ü db shop vault wiki"),
         (&job, "search=", ""),
     ] {
         assert_eq!(scene.listed(who, "offers", query, "target_key").await.join(" "), expected, "{} {query}", who.name());
@@ -45,7 +46,7 @@ async fn the_offers_are_the_open_targets_that_a_caller_may_ask_for() {
     assert_eq!(scene.post(&person("olivia"), &grant("olivia", "db")).await.status, 403);
 
     let strict = Scene { api: scene.api.strict(), world: scene.world };
-    assert_eq!(strict.listed(&sue, "offers", "search=", "target_key").await, ["DB-Ü", "db-other"]);
+    assert_eq!(strict.listed(&sue, "offers", "search=", "target_key").await, ["DB-Ü"]);
 }
 
 #[tokio::test]
@@ -81,7 +82,7 @@ async fn everyone_is_warned_about_the_rules_and_operators_get_the_cause() {
     let of_token = json!(["Muster does not know which person you are, because the setting PERSON_CLAIM is not set."]);
     assert_eq!(scene.get(&caller(Kind::SignedIn, "00u1"), "/me").await.body["warnings"], of_token);
     let warnings = async |name: &str| scene.get(&person(name), "/me").await.body["warnings"].to_string();
-    assert_eq!(warnings("sue").await, "[]");
+    assert!(!warnings("sue").await.contains("rules"));
     scene.world.sql("UPDATE rule_set SET problem = 'line 3 names eve'", ()).await;
     let of_employee = warnings("sue").await;
     let of_operator = warnings("olga").await;

@@ -7,7 +7,7 @@ use model::request::Request;
 use muster_tests::deadline::until;
 use muster_tests::journey::{Journey, stop_at};
 use muster_tests::points::tell_verdict;
-use muster_tests::rules::{asking, person};
+use muster_tests::rules::{asking, operator};
 use muster_tests::{AdmitGroup, grant, request};
 use serde_json::{Value, json};
 use shared::transactions::admit::AdmitOutcome;
@@ -37,7 +37,7 @@ fn job(path: &str, number: u64) -> Request {
 }
 
 fn admit(request: Request) -> AdmitGroup {
-    AdmitGroup { members: vec![asking(&person("bob@example.com"), request)], strict_targets: false }
+    AdmitGroup { members: vec![asking(&operator("bob@example.com"), request)], strict_targets: false }
 }
 
 /// Starts the work after a delay that differs between actors and between incidents. The delay only varies the order.
