@@ -2523,6 +2523,13 @@
   replacement: "false"
   killers: [admit::approvals::asking::an_extension_of_a_temporary_role_keeps_the_role_that_returns]
 
+- id: R-kept-return-earlier-end
+  what: "an earlier end does not remove the role that returns"
+  file: shared/src/transactions/admit/checks/grant.rs
+  text: "loses_return(request, access)"
+  replacement: "false"
+  killers: [admit::approvals::asking::an_earlier_end_for_a_temporary_role_is_refused_because_it_has_two_readings]
+
 - id: R-kept-return-shown
   what: "an approver sees which role returns"
   file: shared/src/transactions/admit/proposing.rs

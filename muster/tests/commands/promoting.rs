@@ -350,3 +350,19 @@ async fn a_version_that_is_not_applied_or_was_rolled_back_needs_an_option() {
     shop.promote("olga", "cart --yes --rolled-back --wait", 0, "Promoted 1 service").await;
     assert_eq!(shop.text("prod/cart"), "imageTag: v2");
 }
+
+#[tokio::test]
+async fn a_promotion_copies_an_empty_tag_beside_a_digest_and_a_tag_that_is_a_number() {
+    let shop = Shop::new(&[
+        ("staging/cart", "image: {tag: '', digest: 'sha256:22'}\n"),
+        ("prod/cart", "image: {tag: v1, digest: 'sha256:11'}\n"),
+        ("staging/mail", "image: {tag: 20270105}\n"),
+        ("prod/mail", "image: {tag: 20270104}\n"),
+    ])
+    .await;
+
+    shop.promote("olga", "--all --yes --wait", 0, "").await;
+
+    assert!(shop.text("prod/cart").contains("sha256:22"), "{}", shop.text("prod/cart"));
+    assert!(shop.text("prod/mail").contains("20270105"), "{}", shop.text("prod/mail"));
+}

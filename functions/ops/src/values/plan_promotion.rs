@@ -13,12 +13,14 @@ use deploys::file::{File, Files};
 use deploys::promotion::{self, Copied, Direction, Plan, Planner, Selection, Service};
 use deploys::services::UnclearName;
 use deploys::table::{Known, Table};
+use edits::TextMistake;
+use edits::images::KeyKind;
 use model::decide::values::order::{Mark, Stage};
 use model::files::Kind;
 use model::ids::TargetKey;
 use model::input_error::InputError;
 use model::paths::{SERVICES_FILE, is_generated};
-use model::request::subject;
+use model::request::{subject, text_mistake};
 use model::rules::Identity;
 use pipeline::contents::{Text, at_paths, texts};
 use pipeline::forge::{At, ForgeResult, ProjectRef};
@@ -306,9 +308,11 @@ fn plans(
 
 fn answer(service: String, plan: Plan, target: &TargetKey) -> PromotedService {
     let mut change = json!({ "edits": plan.edits });
-    // The target gets the same number as the source, so Helm reads the same version in both.
+    // The values come from the files of the source. But an empty tag names a version only beside a digest.
+    let has_digest =
+        plan.edits.iter().any(|file| KeyKind::of_place(&file.edit.at) == KeyKind::Digest && text_mistake(&file.edit).is_none());
     for (position, file) in plan.edits.iter().enumerate() {
-        if model::request::text_mistake(&file.edit) == Some(edits::TextMistake::InexactNumber) {
+        if text_mistake(&file.edit).is_some_and(|mistake| mistake != TextMistake::Empty || has_digest) {
             change["edits"][position]["insist"] = json!(true);
         }
     }

@@ -3,7 +3,7 @@
 use model::decide::admit::wanted::base_on_own_files;
 use model::ids::Principal;
 use model::input_error::InputError;
-use model::request::{Change, Earlier, GrantChange, can_expire, is_same, replace};
+use model::request::{Change, Earlier, GrantChange, Request, can_expire, is_same, replace};
 use model::state::AccessStatus;
 
 use super::{Routed, refused, refused_input};
@@ -13,6 +13,10 @@ use crate::transactions::admit::{AdmitOutcome, Member};
 
 const CONTENT_UNKNOWN: &str = "the access exists, but the changes of its grant are not stored, so Muster cannot compare or change it; \
     revoke it with the changes that remove it in \"change\", and then grant it again";
+
+const EARLIER_END: &str = "this role is temporary, and an earlier state returns after it. An earlier end may mean the role or the whole \
+    access. To end only the role, grant the earlier role again with its own end, or with \"never\". To end the whole access, grant the \
+    earlier role with the new end";
 
 pub(super) fn judge<'m>(routed: Routed<'m, '_>, own: Option<&GrantChange>) -> Result<Admitted<'m>, AdmitOutcome> {
     let Routed { member, state, target, access, .. } = routed;
@@ -75,6 +79,9 @@ fn replacing(routed: &Routed<'_, '_>, access: &Access, wanted: GrantChange, part
     if is_same(granted, &wanted) && has_same_end {
         return Err(routed.held());
     }
+    if routed.member.caller.is_some() && is_same(granted, &wanted) && loses_return(request, access) {
+        return Err(refused(vec![EARLIER_END.into()]));
+    }
     let mut grant = replace(&access.granted, wanted).map_err(refused)?;
     if request.expires_at.is_some() {
         can_expire(&grant.writes).map_err(refused)?;
@@ -85,6 +92,12 @@ fn replacing(routed: &Routed<'_, '_>, access: &Access, wanted: GrantChange, part
         grant.earlier = Some(Box::new(Earlier::of(granted, access.expires_at)));
     }
     Ok(grant)
+}
+
+/// Whether the request ends the access before the state that returns after its temporary role.
+fn loses_return(request: &Request, access: &Access) -> bool {
+    let Some((end, present_end)) = request.expires_at.zip(access.expires_at) else { return false };
+    !request.is_temporary && end < present_end && access.granted.last_after(present_end).is_some()
 }
 
 /// Whether Muster itself asks for this grant, to restore the earlier state of an expired access.

@@ -357,7 +357,7 @@ async fn stored_grant(world: &World, operation: &OperationId) -> model::request:
 #[tokio::test]
 async fn an_extension_of_a_temporary_role_keeps_the_role_that_returns() {
     // The role and the hours of the second grant, and whether the permanent role returns after it.
-    for (second_role, hours, returns) in [("reader", 8, true), ("reader", 1, false), ("guest", 8, false)] {
+    for (second_role, hours, returns) in [("reader", 8, true), ("guest", 8, false)] {
         let world = with_temporary_role().await;
 
         let second = world.admitted(role(ANN, second_role, hours)).await;
@@ -378,4 +378,14 @@ async fn the_approver_of_an_extension_sees_the_role_that_returns() {
     assert_eq!(world.count("proposal WHERE content LIKE '%temporary one returns, with the role%admin%'").await, 1);
     let extension = approved(&world, &proposal, BOB).await;
     assert!(stored_grant(&world, &extension).await.is_temporary);
+}
+
+#[tokio::test]
+async fn an_earlier_end_for_a_temporary_role_is_refused_because_it_has_two_readings() {
+    let world = with_temporary_role().await;
+
+    let refusal = world.ask(&person(CY), role(ANN, "reader", 1)).await;
+
+    assert!(format!("{refusal:?}").contains("may mean the role or the whole access"), "{refusal:?}");
+    operation(world.ask(&person(ANN), role(ANN, "guest", 1)).await);
 }

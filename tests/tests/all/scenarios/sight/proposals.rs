@@ -105,7 +105,7 @@ async fn an_approver_reads_a_change_in_the_form_in_which_it_was_sent() {
     let scene = Scene::new().await;
     let change = json!({
         "files": [{ "path": "access/new.txt", "content": "", "base": "absent" }, { "path": "access/old.txt", "delete": true, "base": "a".repeat(64) }],
-        "edits": [{ "path": "access/shop.yaml", "at": ["tag"], "set": 1.25 }],
+        "edits": [{ "path": "access/shop.yaml", "at": ["weight"], "set": 1.25 }],
     });
     let body = json!({ "subject_id": "app", "target_key": "shop", "action": "change", "change": change }).to_string();
     let request = Request::parse(body.replace("1.25", "1.250").as_bytes()).expect("a valid request");
