@@ -43,7 +43,7 @@ Metadata:
       - Label: { default: Local development }
         Parameters: [Stage, DatabaseUrl, ForgeToken, WebhookToken, NotifyUrl, DevPrincipal]
       - Label: { default: Not needed for a new stack }
-        Parameters: [GitlabUrl, GitlabToken, HotRowPermits, HotRowPatienceMs]
+        Parameters: [GitlabUrl, GitlabToken]
 
 # With Stage=prod, no parameter is a secret. None has NoEcho, because sam deploy --guided would then refuse an empty answer.
 Parameters:
@@ -413,9 +413,9 @@ Parameters:
   HotRowMode:
     Type: String
     Default: auto
-    AllowedValues: ["off", auto, "on"]
+    AllowedValues: ["off", auto]
     Description: >-
-      How a process admits requests for one target that arrive at the same time. auto: together. on: the same as auto. off: each
+      How a process admits requests for one target that arrive at the same time. auto: together. off: each
       by itself. See docs/HOT_ROW.md.
   HotRowGroupMax:
     Type: Number
@@ -502,18 +502,6 @@ Parameters:
     Type: String
     Default: ""
     Description: Another name of ForgeToken, only with Forge=gitlab.
-  HotRowPermits:
-    Type: Number
-    Default: 4
-    MinValue: 1
-    MaxValue: 64
-    Description: Has no effect. It is accepted so that existing deployments need no change.
-  HotRowPatienceMs:
-    Type: Number
-    Default: 5000
-    MinValue: 100
-    MaxValue: 5000
-    Description: Has no effect. It is accepted so that existing deployments need no change.
 
 Rules:
   TheForgeHasOneAddress:
@@ -782,10 +770,8 @@ Resources:
           LOGIN_CLIENT_SECRET: !Ref LoginClientSecret
           LOGIN_PORT: !Ref LoginPort
           HOT_ROW_MODE: !Ref HotRowMode
-          HOT_ROW_PERMITS: !Ref HotRowPermits
           HOT_ROW_GROUP_MAX: !Ref HotRowGroupMax
           HOT_ROW_WAITING_MAX: !Ref HotRowWaitingMax
-          HOT_ROW_PATIENCE_MS: !Ref HotRowPatienceMs
 
   ClaimRoundFunction:
     Type: AWS::Serverless::Function
@@ -1132,7 +1118,7 @@ Resources:
       ServiceToken: !GetAtt MigrateFunction.Arn
       ServiceTimeout: 960
       # The newest migration, and the start of the SHA-256 of docs/sql/grants.sql. A test compares both with the files.
-      Schema: 64
+      Schema: 65
       Grants: "dcdb5893a381"
       Address: !Sub mysql://${DatabaseHost}:${DatabasePort}/${DatabaseName}
       SecretsReadAt: !Ref SecretsReadAt

@@ -64,7 +64,6 @@ pub struct AdmitConfig {
     /// `STRICT_TARGETS`: `true` refuses requests for a target that no operator has set up.
     pub strict_targets: bool,
     /// `HOT_ROW_MODE`, `HOT_ROW_GROUP_MAX` and `HOT_ROW_WAITING_MAX`: how one process merges grants of one target.
-    /// `HOT_ROW_PERMITS` and `HOT_ROW_PATIENCE_MS` are accepted and have no effect.
     pub merging: Merging,
     /// `CLAIM_ROUND_FUNCTION`: name of the function that is invoked for a partition with a free slot; without it requests wait
     /// for the schedule.

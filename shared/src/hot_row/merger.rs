@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use super::groups::{Drawn, Groups, Limits, Unanswered, Work};
 use super::merge::{HotRow, Merge, Operations};
@@ -18,24 +18,12 @@ pub enum Mode {
     /// The operations of one process are merged in groups.
     #[default]
     Auto,
-    /// As [`Mode::Auto`].
-    On,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Merging {
     pub mode: Mode,
-    /// Has no effect: the row's lock orders the processes.
-    pub permits: u8,
     pub limits: Limits,
-    /// Has no effect, as [`Merging::permits`].
-    pub patience: Duration,
-}
-
-impl Default for Merging {
-    fn default() -> Self {
-        Self { mode: Mode::default(), permits: 4, limits: Limits::default(), patience: Duration::from_secs(5) }
-    }
 }
 
 /// Merges operations on popular rows, each in the groups of its row.

@@ -1,7 +1,6 @@
 //! Reads variables one by one and collects their problems.
 
 use std::ops::RangeInclusive;
-use std::time::Duration;
 
 use model::ids::Principal;
 use mysql_async::Opts;
@@ -157,21 +156,10 @@ impl<'a> Reading<'a> {
     /// Settings for merging operations on one popular row.
     pub fn merging(&mut self) -> Merging {
         let usual = Merging::default();
-        let mode = self.one_of("HOT_ROW_MODE", &[("off", Mode::Off), ("auto", Mode::Auto), ("on", Mode::On)]).unwrap_or(Mode::Auto);
-        let permits = self.number("HOT_ROW_PERMITS", usual.permits.into(), 1..=64);
+        let mode = self.one_of("HOT_ROW_MODE", &[("off", Mode::Off), ("auto", Mode::Auto)]).unwrap_or(Mode::Auto);
         let group_max = self.number("HOT_ROW_GROUP_MAX", usual.limits.group_max, 1..=1_000);
         let waiting_max = self.number("HOT_ROW_WAITING_MAX", usual.limits.waiting_max, 1..=100_000);
-        let patience_ms = self.number("HOT_ROW_PATIENCE_MS", usual.patience.as_millis() as usize, 100..=5_000);
-        let merging = Merging {
-            mode,
-            permits: permits as u8,
-            limits: Limits { group_max, waiting_max },
-            patience: Duration::from_millis(patience_ms as u64),
-        };
-        for setting in shared::compat::settings_without_effect(&merging) {
-            tracing::warn!(event = "setting_without_effect", setting);
-        }
-        merging
+        Merging { mode, limits: Limits { group_max, waiting_max } }
     }
 
     pub fn mr_status_queue_url(&mut self) -> String {

@@ -36,17 +36,10 @@ fn hot_row_settings_are_checked_against_their_limits() {
     let read = |pairs: &[(&str, &str)]| AdmitConfig::from(&table(&[&[DATABASE, ("STAGE", "prod")], pairs].concat()));
     let default = read(&[("HOT_ROW_MODE", "")]).expect("valid");
     assert_eq!((default.merging, default.concurrency), (Merging::default(), 1));
-    let set = [("HOT_ROW_MODE", "on"), ("HOT_ROW_PERMITS", "2"), ("HOT_ROW_GROUP_MAX", "64"), ("HOT_ROW_WAITING_MAX", "128")];
-    let merging = read(&[&set[..], &[("HOT_ROW_PATIENCE_MS", "1500")]].concat()).expect("valid").merging;
-    assert_eq!((merging.mode, merging.permits, merging.patience.as_millis()), (Mode::On, 2, 1_500));
+    let merging = read(&[("HOT_ROW_MODE", "off"), ("HOT_ROW_GROUP_MAX", "64"), ("HOT_ROW_WAITING_MAX", "128")]).expect("valid").merging;
+    assert_eq!(merging.mode, Mode::Off);
     assert_eq!((merging.limits.group_max, merging.limits.waiting_max), (64, 128));
-    for wrong in [
-        ("HOT_ROW_MODE", "yes"),
-        ("HOT_ROW_PERMITS", "0"),
-        ("HOT_ROW_GROUP_MAX", "1001"),
-        ("HOT_ROW_WAITING_MAX", "-1"),
-        ("HOT_ROW_PATIENCE_MS", "9000"),
-    ] {
+    for wrong in [("HOT_ROW_MODE", "yes"), ("HOT_ROW_GROUP_MAX", "1001"), ("HOT_ROW_WAITING_MAX", "-1")] {
         let problems = read(&[wrong]).expect_err("out of bounds").problems;
         assert!(problems.len() == 1 && problems[0].contains(wrong.0), "{problems:?}");
     }

@@ -1,24 +1,13 @@
 //! Statistics of merged operations on popular rows, for operators.
 
 use model::rows::FromRow;
-use mysql_async::Row;
 use serde::Serialize;
 
-use crate::compat::IntentStatistics;
 use crate::error::StoreError;
 use crate::store::Store;
-use crate::tx::typed;
 
 /// Most rows in one answer: those with the latest merged groups.
 const ROWS_MAX: u32 = 20;
-
-#[derive(Debug, Clone, PartialEq, Serialize)]
-pub struct HotRowView {
-    #[serde(flatten)]
-    pub groups: MergedGroups,
-    #[serde(flatten)]
-    pub intents: IntentStatistics,
-}
 
 /// One row on which operations were merged at least once. A group of a single operation is not counted.
 #[derive(Debug, Clone, PartialEq, Serialize, FromRow)]
@@ -38,13 +27,10 @@ pub struct MergedGroups {
 }
 
 const READ_HOT_ROWS: &str = "/* hot_rows.read */ \
-    SELECT row_key, groups_merged, operations, intents, group_last, group_max, CAST(wait_us / 1000 AS DOUBLE) AS wait_ms, waiting, \
-        CAST(oldest_waiting_us / 1000 AS DOUBLE) AS oldest_waiting_ms, merged_at \
+    SELECT row_key, groups_merged, operations, group_last, group_max, merged_at \
     FROM hot_row_stats ORDER BY merged_at DESC, row_key LIMIT ?";
 
 /// The rows that were merged last, newest first.
-pub async fn hot_rows(store: &Store) -> Result<Vec<HotRowView>, StoreError> {
-    let rows: Vec<Row> = store.rows(READ_HOT_ROWS, (ROWS_MAX,)).await?;
-    let parts = typed(READ_HOT_ROWS, rows.clone())?.into_iter().zip(typed(READ_HOT_ROWS, rows)?);
-    Ok(parts.map(|(groups, intents)| HotRowView { groups, intents }).collect())
+pub async fn hot_rows(store: &Store) -> Result<Vec<MergedGroups>, StoreError> {
+    store.rows(READ_HOT_ROWS, (ROWS_MAX,)).await
 }

@@ -7,12 +7,10 @@ use std::time::{Duration, Instant};
 use adapters::config::AdmitConfig;
 use adapters::runner::store_of_admit;
 use model::ids::OperationId;
-use muster_tests::logged::Lines;
 use muster_tests::probes::{At, Pause};
 use muster_tests::proxy::{Cut, Harm, Moment};
 use muster_tests::*;
 use mysql_async::prelude::Queryable;
-use serde_json::Value;
 use shared::hot_row::{Limits, Unanswered};
 use shared::transactions::admit::{Admissions, AdmitOutcome, Member, Terms};
 use shared::{Store, StoreError};
@@ -162,25 +160,10 @@ async fn a_fault_at_any_statement_never_admits_a_request_twice() {
     world.assert_invariants().await;
 }
 
-fn config(database: &str, settings: &[(&str, &str)]) -> AdmitConfig {
+fn config(database: &str) -> AdmitConfig {
     let required = [("DATABASE_URL", database), ("STAGE", "local")];
-    let lookup = |name: &str| required.iter().chain(settings).find(|(key, _)| *key == name).map(|(_, value)| (*value).to_owned());
+    let lookup = |name: &str| required.iter().find(|(key, _)| *key == name).map(|(_, value)| (*value).to_owned());
     AdmitConfig::from(&lookup).expect("the settings are accepted")
-}
-
-#[test]
-fn settings_without_an_effect_are_accepted_and_logged() {
-    let (lines, _guard) = Lines::gathered();
-    let logged = |settings: &[(&str, &str)]| -> Vec<Value> {
-        // Reading the settings opens no connection.
-        config("mysql://muster@database.invalid/muster", settings);
-        let text = lines.text();
-        let all = text.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
-        all.filter(|line| line["event"] == "setting_without_effect").map(|line| line["setting"].clone()).collect()
-    };
-    assert_eq!(logged(&[("HOT_ROW_GROUP_MAX", "64")]), Vec::<Value>::new());
-    let settings = [("HOT_ROW_MODE", "on"), ("HOT_ROW_PERMITS", "2"), ("HOT_ROW_PATIENCE_MS", "1500")];
-    assert_eq!(logged(&settings), ["HOT_ROW_MODE=on", "HOT_ROW_PERMITS", "HOT_ROW_PATIENCE_MS"]);
 }
 
 /// All sandboxes share the server's `max_prepared_stmt_count`.
@@ -189,7 +172,7 @@ async fn the_store_of_admit_keeps_at_most_8_prepared_statements() {
     const COUNT_PREPARED: &str = "SELECT COUNT(*) FROM performance_schema.prepared_statements_instances s \
         JOIN performance_schema.threads t ON t.thread_id = s.owner_thread_id WHERE t.processlist_id = CONNECTION_ID()";
     let world = World::empty().await;
-    let store = store_of_admit(&config(world.url(), &[]).database, 1).expect("a store");
+    let store = store_of_admit(&config(world.url()).database, 1).expect("a store");
     for number in 0..20 {
         let sql: &'static str = format!("SELECT {number}").leak();
         store.rows::<(u64,)>(sql, ()).await.expect("an answer");

@@ -23,8 +23,8 @@ fn stock() -> CounterKey {
     CounterKey::parse("stock").expect("a counter's key")
 }
 
-fn patient(mode: Mode) -> Merging {
-    Merging { mode, patience: PATIENCE, ..Merging::default() }
+fn merging_in(mode: Mode) -> Merging {
+    Merging { mode, ..Merging::default() }
 }
 
 async fn with_stock(value: i64, high: i64) -> World {
@@ -96,11 +96,11 @@ async fn holding(world: &World, row: &str) -> mysql_async::Conn {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn operations_of_many_processes_form_one_ordered_chain() {
-    for mode in [Mode::Off, Mode::Auto, Mode::On] {
+    for mode in [Mode::Off, Mode::Auto] {
         let world = with_stock(40, 60).await;
         let mut tasks = JoinSet::new();
         for number in 0..16 {
-            let process = process(world.store_patient(1), patient(mode));
+            let process = process(world.store_patient(1), merging_in(mode));
             for turn in 0..8 {
                 let process = process.clone();
                 let reader = world.store();
@@ -139,8 +139,8 @@ async fn operations_of_many_processes_form_one_ordered_chain() {
 async fn an_unknown_counter_is_reported_in_every_mode() {
     let world = with_stock(0, 10).await;
     let none = CounterKey::parse("nobody-made-it").expect("a key");
-    for mode in [Mode::Off, Mode::Auto, Mode::On] {
-        let process = process(world.store_patient(1), patient(mode));
+    for mode in [Mode::Off, Mode::Auto] {
+        let process = process(world.store_patient(1), merging_in(mode));
         let verdict = process.add(&none, OperationId::new(), 1, Instant::now() + PATIENCE).await;
         assert!(matches!(verdict, Ok(Verdict::NoCounter)), "{mode:?}: {verdict:?}");
     }
@@ -152,7 +152,7 @@ async fn an_operation_id_sent_by_eight_processes_is_applied_once() {
     let operation = OperationId::new();
     let mut tasks = JoinSet::new();
     for number in 0..8 {
-        let process = process(world.store_patient(1), patient(Mode::Auto));
+        let process = process(world.store_patient(1), merging_in(Mode::Auto));
         let operation = operation.clone();
         tasks.spawn(async move {
             let first = add(&process, &operation, -3).await;
@@ -185,13 +185,13 @@ async fn a_refused_operation_does_not_affect_its_group() {
     let trigger = "CREATE TRIGGER poison BEFORE INSERT ON hot_log FOR EACH ROW \
                    BEGIN IF NEW.delta = 13 THEN SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'unlucky'; END IF; END";
     world.session().await.query_drop(trigger).await.expect("the user of DATABASE_URL may create triggers");
-    for mode in [Mode::Off, Mode::Auto, Mode::On] {
+    for mode in [Mode::Off, Mode::Auto] {
         let mut tasks = JoinSet::new();
-        let together = process(world.store_patient(1), patient(mode));
+        let together = process(world.store_patient(1), merging_in(mode));
         let holder = holding(&world, STOCK).await;
         for number in 0..24 {
             // Half of the operations share one process. Each other operation has its own.
-            let process = if number % 2 == 0 { together.clone() } else { process(world.store_patient(1), patient(mode)) };
+            let process = if number % 2 == 0 { together.clone() } else { process(world.store_patient(1), merging_in(mode)) };
             let delta = if number % 8 < 2 { 13 } else { 1 };
             tasks.spawn(async move { (delta, add(&process, &OperationId::new(), delta).await) });
         }
@@ -210,7 +210,7 @@ async fn a_refused_operation_does_not_affect_its_group() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn refusals_and_failures_on_one_row_do_not_delay_another_row() {
     let world = World::spare("poison").await;
-    let counters = process(world.store_patient(4), patient(Mode::Auto));
+    let counters = process(world.store_patient(4), merging_in(Mode::Auto));
     assert!(counters.create(&stock(), Counter { value: 0, low: 0, high: 10_000, sequence: 0 }).await.expect("created"));
     let [sold_out, poisoned] = ["sold-out", "poisoned"].map(|key| CounterKey::parse(key).expect("a key"));
     for key in [&sold_out, &poisoned] {
@@ -246,7 +246,7 @@ async fn refusals_and_failures_on_one_row_do_not_delay_another_row() {
 async fn groups_with_shared_rows_in_opposite_orders_both_succeed() {
     const IDS: usize = 40;
     let world = with_stock(0, 10_000).await;
-    let counters = process(world.store_patient(4), patient(Mode::Auto));
+    let counters = process(world.store_patient(4), merging_in(Mode::Auto));
     let other = CounterKey::parse("other").expect("a key");
     assert!(counters.create(&other, Counter { value: 0, low: 0, high: 10_000, sequence: 0 }).await.expect("created"));
     let mut applied = 0;
@@ -304,7 +304,7 @@ async fn each_result_agrees_with_the_log_under_heavy_load() {
     let world = with_stock(500, 1_000).await;
     let mut tasks = JoinSet::new();
     for process_number in 0..4 {
-        let merging = Merging { limits: Limits { group_max: 8, waiting_max: 64 }, ..patient(Mode::Auto) };
+        let merging = Merging { limits: Limits { group_max: 8, waiting_max: 64 }, ..merging_in(Mode::Auto) };
         let process = process(world.store_patient(2), merging);
         for number in 0..100_u32 {
             let process = process.clone();

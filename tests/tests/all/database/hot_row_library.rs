@@ -162,9 +162,9 @@ async fn operations_on_other_tables_can_be_merged() {
     ] {
         session.query_drop(sql).await.expect("a table of its own");
     }
-    for mode in [Mode::Off, Mode::Auto, Mode::On] {
+    for mode in [Mode::Off, Mode::Auto] {
         session.query_drop("UPDATE account SET balance = 10").await.expect("a balance");
-        let merging = Merging { mode, permits: 1, limits: Limits { group_max: 64, waiting_max: 1_000 }, patience: Duration::from_secs(5) };
+        let merging = Merging { mode, limits: Limits { group_max: 64, waiting_max: 1_000 } };
         let bank: Merger<Account> = Merger::new(world.store(), merging);
         let mut payments = JoinSet::new();
         for number in 0..15 {

@@ -1,26 +1,6 @@
-//! The links between the documents, and the addresses of documents that released versions print.
+//! The links between the documents.
 
 use std::path::{Path, PathBuf};
-
-/// Addresses in the messages, help texts and template of a public release. Users still follow them.
-const PRINTED: [&str; 11] = [
-    "docs/DEPLOY.md",
-    "docs/DEPLOY.md#upgrade",
-    "docs/EDITS.md",
-    "docs/EVENTS.md",
-    "docs/HOT_ROW.md",
-    "docs/METRICS.md",
-    "docs/STAND_IN.md",
-    "docs/RUNBOOK.md",
-    "docs/openapi.yaml",
-    "docs/problems",
-    "docs/sql/grants.sql",
-];
-/// Anchors of docs/RUNBOOK.md that the alarms of a public release print.
-const PRINTED_BY_ALARMS: &str = "api-errors audit-silent batch-blocked database-connections database-cpu database-faults database-memory \
-    database-storage effects-given-up events-dead-letters forge-unreachable function-errors function-throttles hints-delayed \
-    invariant-broken logged-alarm mr-status-dead-letters oldest-active oldest-waiting outbox-lag sweep-silent sweep-slow token-expires \
-    webhook-silent";
 
 /// All Markdown files below a folder, except those of hidden folders and of builds.
 fn pages(folder: &Path) -> Vec<PathBuf> {
@@ -75,14 +55,6 @@ fn every_relative_link_reaches_its_file_and_heading() {
     assert!(count > 100 && broken.is_empty(), "of {count} links, these are broken: {broken:#?}");
     let readme = local::places::checkout().join("README.md");
     assert!(!is_reachable(&readme, "#no-such-heading") && !is_reachable(&readme, "docs/no-such-page.md"));
-}
-
-#[test]
-fn every_address_that_a_release_prints_still_exists() {
-    let readme = local::places::checkout().join("README.md");
-    let of_alarms = PRINTED_BY_ALARMS.split_whitespace().map(|anchor| format!("docs/RUNBOOK.md#{anchor}"));
-    let lost: Vec<String> = PRINTED.map(str::to_owned).into_iter().chain(of_alarms).filter(|one| !is_reachable(&readme, one)).collect();
-    assert!(lost.is_empty(), "keep a page or heading at these addresses: {lost:?}");
 }
 
 #[test]

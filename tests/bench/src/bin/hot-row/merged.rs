@@ -21,7 +21,7 @@ impl Merged {
     pub fn new(url: &str, counter: &str, connections: usize) -> Result<Self> {
         let store = Store::new(StoreOptions { connections, ..StoreOptions::new(url) }).map_err(|why| anyhow!(why))?;
         let counter = CounterKey::parse(counter).context("the benchmark's own counter has an invalid name")?;
-        Ok(Self { counters: Counters::new(store, Merging { patience: PATIENCE, ..Merging::default() }), counter })
+        Ok(Self { counters: Counters::new(store, Merging::default()), counter })
     }
 
     pub async fn create(&self, value: i64) -> Result<()> {
