@@ -7,6 +7,7 @@ mod forge_away;
 mod persons;
 mod queue;
 mod reads;
+mod repositories;
 mod requests;
 mod samples;
 mod spellings;
