@@ -5328,17 +5328,24 @@
 
 - id: S-objection-of-earlier-batch
   what: "an objection holds the later batches of the same requests"
-  statement: batch.list_earlier_objectors
+  statement: objectors.list_of_members
   text: "earlier.objectors IS NOT NULL"
   replacement: "FALSE"
   killers: [contract::github::an_objection_outlives_a_withdrawal_and_a_requeue]
 
-- id: S-objected-value-stays-away
-  what: "a replaced value with an objection is not sent again"
-  statement: send_again.read_replaced_request
-  text: "earlier.objectors <> '[]'"
+- id: S-objection-of-replaced-request
+  what: "a request inherits the objections to all requests that it has replaced"
+  statement: objectors.list_of_replaced
+  text: "replaced.superseded_by = asked.operation_id"
   replacement: "FALSE"
-  killers: [contract::objections::a_replaced_value_with_an_objection_does_not_return]
+  killers: [contract::objections::a_job_that_sends_its_value_again_inherits_the_objection]
+
+- id: S-hold-inherits-no-objection
+  what: "a hold inherits no objection"
+  statement: objectors.list_of_members
+  text: "mark.holds = 1"
+  replacement: "FALSE"
+  killers: [contract::objections::a_hold_inherits_no_objection]
 
 - id: S-several-repositories
   what: "a change that fits several repositories must name one"
