@@ -16,19 +16,32 @@ const PART_FILES: usize = 500;
 /// With more subfolders, one list of all levels needs fewer calls than a list of each subfolder.
 const SUBFOLDERS_MAX: usize = 50;
 /// Texts that show that Git does not have the plain content of a file, each with the reason.
-const OPAQUE: [(&str, &str); 5] = [
+const OPAQUE: [(&str, &str); 6] = [
     ("version https://git-lfs.github.com/spec/", "its content is in Git LFS"),
     ("$ANSIBLE_VAULT;", "it is encrypted with Ansible Vault"),
     ("ENC[AES256_GCM,", "it is encrypted with sops"),
     ("-----BEGIN AGE ENCRYPTED FILE-----", "it is encrypted with age"),
     ("-----BEGIN PGP MESSAGE-----", "it is encrypted with PGP"),
+    (" encryptedData:", "it is a SealedSecret"),
 ];
+
+/// Why a search of this text can miss a name.
+fn why_opaque(text: &str) -> Option<&'static str> {
+    let has_line = |wanted: &str| text.lines().any(|line| line.trim_end() == wanted);
+    if let Some((_, why)) = OPAQUE.iter().find(|(mark, _)| text.contains(*mark)) {
+        Some(why)
+    } else if text.contains("kind: Secret") && has_line("kind: Secret") && has_line("data:") {
+        Some("it has a Secret with data in Base64")
+    } else {
+        None
+    }
+}
 
 /// What the partitions of one branch say about its files.
 #[derive(Debug, Default)]
 pub struct AccessLayouts {
     pub places: Vec<Places>,
-    /// Folders, with a final slash, and files. They are not searched.
+    /// Folders and files. They are not searched.
     pub no_access: Vec<String>,
 }
 
@@ -61,7 +74,9 @@ impl Part {
 
 impl AccessLayouts {
     fn leaves_out(&self, path: &str) -> bool {
-        self.no_access.iter().any(|prefix| if prefix.ends_with('/') { path.starts_with(prefix) } else { path == prefix })
+        let covers =
+            |listed: &String| path.strip_prefix(listed.trim_end_matches('/')).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'));
+        self.no_access.iter().any(covers)
     }
 
     /// Whether a folder that is left out lies below this one. The root is the empty text, and other folders end with a slash.
@@ -125,7 +140,7 @@ impl<'s> Search<'s> {
             self.add(path, text.as_deref().unwrap_or_default(), &mut part);
             match text {
                 Ok(text) if !text.contains('\0') => {
-                    if let Some((_, why)) = OPAQUE.iter().find(|(mark, _)| text.contains(*mark)) {
+                    if let Some(why) = why_opaque(&text) {
                         part.add_unsearched(path, why);
                     }
                 }

@@ -126,7 +126,9 @@ async fn offboard_fails_while_the_persons_record_has_other_members() {
 
     push(&journey, "teams/all.yaml", Some("users:\n  ann: {groups: []}\n")).await;
     push(&journey, "vault.yaml", Some("$ANSIBLE_VAULT;1.1;AES256\n6162\n")).await;
-    expect(server.run(&["offboard", "ann", "-m", "left"]).await, 0, "check them yourself:\n  vault.yaml: it is encrypted");
+    expect(server.run(&["offboard", "ann", "-m", "left"]).await, 1, "they may give access:\n  vault.yaml: it is encrypted");
+    push(&journey, "vault.yaml", None).await;
+    expect(server.run(&["offboard", "ann", "-m", "left"]).await, 0, "no entry on the target branches");
 }
 
 #[tokio::test]

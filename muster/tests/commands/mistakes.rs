@@ -78,6 +78,7 @@ fn table() -> Vec<Row> {
         text("ingress: {host: a}", "ingress.enabled", "false", refused("you may mean a boolean or a text")),
         text("ingress: {host: a}", "ingress.enabled", "off", refused("you may mean a boolean or a text")),
         text("enabled: null", "enabled", "true", refused("you may mean a boolean or a text")),
+        text("name: a", "resources", "null", refused("you may mean null or a text")),
         text("name: a", "replicas", "3", refused("you may mean a number or a text")),
         item("ports: []", "ports", "80", refused("you may mean a number or a text")),
         insisted("ingress: {host: a}", "ingress.enabled", json!(false), lands("ingress: {host: a, enabled: false}")),

@@ -9,14 +9,18 @@ use crate::locate::follow;
 use crate::tree::{Id, Kind, Tree};
 use crate::{Action, Advice, Cause, Edit, Format, Refusal, Step, describe, documents, number, syntax};
 
-/// Whether the edit writes a text that can be a number or a boolean. A tag and a version always stay texts.
+/// Whether the edit writes a text that can be a number, a boolean or null. A tag and a version always stay texts.
 pub fn may_keep_type(edit: &Edit) -> bool {
     let (Some(Step::Key(key)), Some(text)) = (edit.at.last(), new_text(edit)) else { return false };
     let is_part = key.starts_with('|');
-    !is_part && !is_tag_or_version(key) && (number(text).is_some() || text.parse::<i64>().is_ok() || is_boolean(text))
+    !is_part && !is_tag_or_version(key) && (number(text).is_some() || text.parse::<i64>().is_ok() || is_boolean(text) || is_null(text))
 }
 
-/// Refuses a text that [`with_kept_types`] has left, if it may also mean a number or a boolean. For example, Helm reads the text
+fn is_null(text: &str) -> bool {
+    matches!(text, "null" | "Null" | "NULL" | "~")
+}
+
+/// Refuses a text that [`with_kept_types`] has left, if it may also mean a number, a boolean or null. For example, Helm reads the text
 /// `"false"` as true. `present`: the value at the place of the edit.
 pub fn two_readings(path: &str, edit: &Edit, present: Option<&Value>) -> Option<Refusal> {
     let has_types = matches!(edit.format.or_else(|| Format::of(path)), Some(Format::Yaml | Format::Json | Format::Toml | Format::Hcl));
@@ -25,12 +29,12 @@ pub fn two_readings(path: &str, edit: &Edit, present: Option<&Value>) -> Option<
     }
 
     let text = new_text(edit)?;
-    let (other, advice) = if is_boolean(text) { ("a boolean", Advice::SendBoolean) } else { ("a number", Advice::SendNumber) };
-    if !is_boolean(text) && KeyKind::names_build(&edit.at) {
+    let is_word = is_boolean(text) || is_null(text);
+    if !is_word && KeyKind::names_build(&edit.at) {
         return None;
     }
 
-    let has_leading_zero = !is_boolean(text) && number(text).is_none();
+    let has_leading_zero = !is_word && number(text).is_none();
     let shows_no_type = present.is_none_or(|value| value.is_null() || value.as_array().is_some_and(Vec::is_empty));
     let why = if has_leading_zero && present.is_some_and(Value::is_number) {
         "the new value begins with 0 or +"
@@ -40,6 +44,13 @@ pub fn two_readings(path: &str, edit: &Edit, present: Option<&Value>) -> Option<
         return None;
     };
 
+    let (other, advice) = if is_boolean(text) {
+        ("a boolean", Advice::SendBoolean.to_string())
+    } else if is_null(text) {
+        ("null", "insist on a JSON null, as KEY:=null does".to_owned())
+    } else {
+        ("a number", Advice::SendNumber.to_string())
+    };
     let cause = format!("{why}, so you may mean {other} or a text; for {other}, {advice}; for a text, {}", Advice::Insist);
     Some(Refusal { file: path.to_owned(), place: describe::place(&edit.at), cause: Cause::Mistake(cause) })
 }

@@ -84,8 +84,8 @@ fn at_its_end(request: &NewRequest) -> Option<String> {
         _ if request.temporary => "After that time the access ends. If the person had an access before, its role and end return.",
         None | Some("never") => return None,
         Some(_) => {
-            "Then the whole access ends, also if the person had it before. With --for, the earlier role would return. \
-            It also returns if this only extends a role that --for has given."
+            "Then the whole access ends, also if the person had it before, unless this extends a role from --for. \
+            With --for, the earlier role would return."
         }
     };
     Some(words.to_owned())

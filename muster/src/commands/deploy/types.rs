@@ -17,7 +17,6 @@ const SAMPLE_PATH: &str = "sample.json";
 /// An edit that writes a text into a file with types.
 struct Text<'c> {
     file: &'c FileEdit,
-    text: &'c str,
     keeps_type: bool,
 }
 
@@ -44,11 +43,11 @@ pub async fn check(client: &Client, target: &str, change: &Change) -> Result<(),
 
 impl<'c> Text<'c> {
     fn of(file: &'c FileEdit, keeps_type: bool) -> Option<Self> {
-        let Action::Set(Value::String(text)) = &file.edit.action else { return None };
+        let Action::Set(Value::String(_)) = &file.edit.action else { return None };
         let format = file.edit.format.or_else(|| Format::of(&file.path))?;
         let has_types = matches!(format, Format::Yaml | Format::Json | Format::Toml | Format::Hcl);
         let has_key = file.edit.at.last().and_then(plain_key).is_some();
-        (has_types && has_key).then_some(Self { file, text, keeps_type })
+        (has_types && has_key).then_some(Self { file, keeps_type })
     }
 
     /// It omits the text, because a new value may be a secret.
@@ -66,15 +65,12 @@ impl<'c> Text<'c> {
         if self.keeps_type { edits::two_readings(path, edit, present) } else { None }
     }
 
-    /// Or a leading plus sign.
-    fn has_leading_zero(&self) -> bool {
-        self.keeps_type && self.text.parse::<i64>().is_ok() && edits::number(self.text).is_none()
-    }
-
     /// A tag or a commit is a text in each case, so a usual deploy costs no call of the forge.
     fn depends_on_old_type(&self) -> bool {
         let over_text = self.written_over(&json!("text"));
-        self.has_leading_zero() || [json!(-1), json!(true)].iter().any(|old| self.written_over(old) != over_text)
+        let FileEdit { path, edit } = self.file;
+        let may_have_two_readings = [None, Some(&json!(-1))].into_iter().any(|old| edits::two_readings(path, edit, old).is_some());
+        (self.keeps_type && may_have_two_readings) || [json!(-1), json!(true)].iter().any(|old| self.written_over(old) != over_text)
     }
 
     /// What a round does in a file that has only this key, with this value.

@@ -82,6 +82,8 @@ async fn a_file_without_its_plain_content_keeps_an_offboard_incomplete_until_it_
         (CORE, "members: [ben]\n"),
         ("large.csv", "version https://git-lfs.github.com/spec/v1\noid sha256:00\nsize 9\n"),
         ("sops.yaml", "admin: ENC[AES256_GCM,data:AAAA,type:str]\n"),
+        ("secrets/web.yaml", "kind: Secret\ndata:\n  users: YW5u\n"),
+        ("release.yaml", "valuesFrom:\n  - name: web\n    kind: Secret\ndata:\n  a: b\n"),
         ("users.age", "-----BEGIN AGE ENCRYPTED FILE-----\nAAAA\n"),
         ("README.md", "An encrypted value begins with ENC[AES256_GCM,\n"),
     ];
@@ -95,13 +97,14 @@ async fn a_file_without_its_plain_content_keeps_an_offboard_incomplete_until_it_
     let expected = [
         "large.csv: its content is in Git LFS",
         "linked.yaml: it is a symbolic link",
+        "secrets/web.yaml: it has a Secret with data in Base64",
         "sops.yaml: it is encrypted with sops",
         "users.age: it is encrypted with age",
     ];
     assert_eq!(listed, expected.map(|cause| format!("{cause}, so Muster cannot search it")), "{found}");
     assert_eq!(found["complete"], false);
 
-    let no_access = ["large.csv", "linked.yaml", "sops.yaml", "users.age"];
+    let no_access = ["large.csv", "linked.yaml", "secrets", "sops.yaml", "users.age"];
     order(&journey, "set_partition", json!({ "partition": "default", "no_access": no_access })).await;
     assert_eq!(offboard().await["complete"], true);
 }
