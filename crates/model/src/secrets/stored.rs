@@ -1,6 +1,6 @@
 //! Hides secrets in sentences and names when they are read. They may be older than a pattern, or were written for another audience.
 
-use edits::Step;
+use edits::{Format, Step};
 use serde_json::{Map, Value};
 
 use super::{Audience, InFile, NOT_SHOWN, Origin, Patterns, is_secret};
@@ -24,6 +24,9 @@ const REJECTIONS: &[(&str, &str, &str)] = &[
     one_value(END_OF_PLACE, " would replace the whole image"),
 ];
 
+/// The database cuts a message here, perhaps inside a value.
+const MESSAGE_CHARS_MAX: usize = 1_024;
+
 /// What a rejection says in the place of a value.
 const PLACEHOLDERS: [&str; 3] = ["absent", "another one (not shown)", "the given one (not shown)"];
 
@@ -35,35 +38,54 @@ const fn one_value(before: &'static str, after: &'static str) -> (&'static str, 
 }
 
 /// The state of an audit record, or a row that an operator reads.
-pub fn record(stored: Value, patterns: &Patterns) -> Value {
-    let line = |line: Value| line.as_str().map(|text| changes(text, patterns)).map_or(line, Value::from);
+pub fn record(stored: Value, patterns: &Patterns, audience: Audience) -> Value {
+    let line = |line: Value| line.as_str().map(|text| changes(text, patterns, audience)).map_or(line, Value::from);
     let member = |(name, value): (String, Value)| match value {
         Value::Array(lines) if name == "changes" => (name, lines.into_iter().map(line).collect()),
-        other => (name, record(other, patterns)),
+        Value::String(text) if name == "subject_id" && audience == Audience::Wide => (name, subject(&text, patterns).into()),
+        other => (name, record(other, patterns, audience)),
     };
     match stored {
         Value::Object(members) => Value::Object(members.into_iter().map(member).collect()),
-        Value::String(text) => rejection(&text, patterns).into(),
+        Value::String(text) => rejection_for(&text, patterns, |_| audience).into(),
         other => other,
     }
 }
 
 /// A line such as `apps/shop.yaml: image.tag = v2, db.password = x`.
-pub fn changes(line: &str, patterns: &Patterns) -> String {
+pub fn changes(line: &str, patterns: &Patterns, audience: Audience) -> String {
     let Some((path, edits)) = line.split_once(": ") else { return line.to_owned() };
-    let file = patterns.in_file(path, Origin::Stored);
-    let shown = |edit: &str| {
+    let file = patterns.in_file(path, Origin::Stored).read_by(audience);
+    let has_keys = Format::of(path).is_some_and(|format| format != Format::Lines);
+
+    // The edits of one list name it only once.
+    let mut list: Option<Vec<Step>> = None;
+    let mut parts = Vec::new();
+    for edit in split(edits, ',') {
         let Some((start, sign)) = [" = ", "+ ", "− "].into_iter().filter_map(|sign| Some((edit.find(sign)?, sign))).min() else {
-            return if has_secret(&[], edit, file) { NOT_SHOWN.to_owned() } else { edit.to_owned() };
+            let is_count = edit.starts_with(" and ") && edit.ends_with(" more");
+            let is_value = !is_count && edit != "written" && edit != "deleted";
+            parts.push(if is_value && has_secret(&[], edit, file) { NOT_SHOWN.to_owned() } else { edit.to_owned() });
+            continue;
         };
-        let mut at = steps(&edit[..start]);
-        if sign != " = " {
-            at.push(Step::Item(Map::new()));
-        }
+
         let (before, value) = edit.split_at(start + sign.len());
-        if has_secret(&at, value, file) { [before, NOT_SHOWN].concat() } else { edit.to_owned() }
-    };
-    format!("{path}: {}", split(edits, ',').into_iter().map(shown).collect::<Vec<_>>().join(","))
+        let place = edit[..start].trim();
+        let is_hidden = if sign == " = " {
+            list = None;
+            has_secret(&steps(place), value, file)
+        } else if sign == "− " && place.is_empty() && list.is_none() && has_keys {
+            // The name of a deleted key.
+            false
+        } else {
+            if !place.is_empty() {
+                list = Some(steps(place));
+            }
+            has_secret(&[list.clone().unwrap_or_default(), vec![Step::Item(Map::new())]].concat(), value, file)
+        };
+        parts.push(if is_hidden { [before, NOT_SHOWN].concat() } else { edit.to_owned() });
+    }
+    format!("{path}: {}", parts.join(","))
 }
 
 /// A message such as `apps/shop.yaml: db.password: the value is x, not y as "was" says`.
@@ -84,7 +106,11 @@ fn hidden(
     patterns: &Patterns,
     audience_of: &dyn Fn(&str) -> Audience,
 ) -> Option<String> {
-    let (start, end) = message.rsplit_once(after)?;
+    let (start, after, end) = match message.rsplit_once(after) {
+        Some((start, end)) => (start, after, end),
+        None if is_cut(message) && before != END_OF_PLACE => (message, "", ""),
+        None => return None,
+    };
     let (place, values) = if before == END_OF_PLACE { start.rsplit_once(before) } else { start.split_once(before) }?;
     let at = steps(place);
     let path = place.rsplit(": ").nth(1).unwrap_or(place);
@@ -97,7 +123,11 @@ fn hidden(
 
 /// Whether [`rejection`] can change this message.
 pub fn quotes_value(message: &str) -> bool {
-    REJECTIONS.iter().any(|(before, _, after)| message.contains(before) && message.contains(after))
+    REJECTIONS.iter().any(|(before, _, after)| message.contains(before) && (message.contains(after) || is_cut(message)))
+}
+
+fn is_cut(message: &str) -> bool {
+    message.chars().count() >= MESSAGE_CHARS_MAX
 }
 
 fn has_secret(at: &[Step], words: &str, file: InFile<'_>) -> bool {

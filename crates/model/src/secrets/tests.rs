@@ -145,7 +145,7 @@ fn stored_sentences_lose_their_secrets() {
         ("a.yaml: env + X, + ann, − db.password", "{name: TOKEN, value: a}"),
         ("URL: X", "mysql://a:b@c"),
     ] {
-        assert_eq!(stored::changes(&line.replace('X', secret), Patterns::NONE), line.replace('X', NOT_SHOWN));
+        assert_eq!(stored::changes(&line.replace('X', secret), Patterns::NONE, Audience::Trusted), line.replace('X', NOT_SHOWN));
     }
     let message = |key: &str, value: &str| format!("a.yaml: {key}: the value is {value}, not {value} as \"was\" says");
     assert_eq!(stored::rejection(&message("db.password", "a"), Patterns::NONE), message("db.password", NOT_SHOWN));

@@ -76,9 +76,7 @@ pub(crate) fn behind(sight: &Sight<'_>, mut all: Vec<Behind>) -> Vec<Behind> {
 /// of the access that their requester did not send.
 pub(crate) fn request(sight: &Sight<'_>, mut request: RequestView, mut details: Details) -> RequestAnswer {
     if request.action == Action::Change {
-        // The cause of a rejection can quote the file's value.
-        let audience_of = |path: &str| sight.audience(&request.partition, path);
-        request.message = request.message.as_deref().map(|message| stored::rejection_for(message, Patterns::NONE, audience_of));
+        request.message = request.message.as_deref().map(|message| rejection(sight, &request.partition, message));
     }
 
     let may_withdraw =
@@ -114,6 +112,11 @@ pub(crate) fn followed_revoke(revoke: &mut RequestAnswer) {
 pub(crate) fn hides_change(sight: &Sight<'_>, about: About<'_>, change: &Change) -> bool {
     let mut paths = change.files().iter().map(|file| &file.path).chain(change.edits().iter().map(|file| &file.path));
     change.sets_values() && paths.any(|path| !sight.may(Act::ReadSentValue, &about.in_file(path)))
+}
+
+/// The cause of a rejection can quote the file's value.
+pub(crate) fn rejection(sight: &Sight<'_>, partition: &str, message: &str) -> String {
+    stored::rejection_for(message, Patterns::NONE, |path| sight.audience(partition, path))
 }
 
 /// A job can print any value of the files that it checks.

@@ -3,7 +3,7 @@
 use api::ops::log::Record;
 use model::ids::{BatchId, OperationId, PartitionKey, SubjectId, TargetKey};
 use model::moment::Moment;
-use model::secrets::stored;
+use model::secrets::{Audience, stored};
 use model::state::{Action, HandChange};
 use mysql_async::Value as Parameter;
 use serde::Deserialize;
@@ -244,7 +244,7 @@ fn cut(rows: Vec<Row>, limit: u32, end_of_window: Option<Moment>, patterns: &All
         bytes += columns.len() + before.iter().chain(&after).map(String::len).sum::<usize>();
         let record: Record = serde_json::from_str(&columns)?;
         let patterns = patterns.of(record.partition.as_deref().unwrap_or_default());
-        let hidden = |state: Value| stored::record(state, patterns);
+        let hidden = |state: Value| stored::record(state, patterns, Audience::Wide);
         let state = |text: Option<String>| text.map_or(Ok(Value::Null), |text| serde_json::from_str(&text).map(hidden));
         let mut record = Record { audit_id: key.clone(), at: at.to_rfc3339(), before: state(before)?, after: state(after)?, ..record };
         record.subject_id = record.subject_id.map(|subject| stored::subject(&subject, patterns));

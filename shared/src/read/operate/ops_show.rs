@@ -2,7 +2,7 @@
 
 use model::decide::claim::words::asked;
 use model::ids::{BatchId, OperationId, branch_name};
-use model::secrets::{Patterns, stored};
+use model::secrets::{Audience, Patterns, stored};
 use serde_json::{Value, json};
 
 use crate::access::{has_open_grant, in_force, shown_status, state_of};
@@ -159,7 +159,7 @@ pub async fn batch(store: &Store, batch: BatchId) -> Result<Option<Value>, Store
 pub async fn operation_row(store: &Store, operation: &OperationId) -> Result<Option<Value>, StoreError> {
     let Some((row, ..)) = store.first::<(Value, String, String)>(READ_OPERATION, (operation,)).await? else { return Ok(None) };
     let patterns = patterns_of(store, &row).await?;
-    Ok(Some(stored::record(row, &patterns)))
+    Ok(Some(stored::record(row, &patterns, Audience::Trusted)))
 }
 
 async fn patterns_of(store: &Store, row: &Value) -> Result<Patterns, StoreError> {
@@ -173,7 +173,7 @@ pub async fn operation(store: &Store, operation: &OperationId) -> Result<Option<
     // A change may have the subject and the target of an access, but has nothing to do with it.
     shown["binding"] = Value::Null;
     let patterns = patterns_of(store, &shown).await?;
-    shown = stored::record(shown, &patterns);
+    shown = stored::record(shown, &patterns, Audience::Trusted);
     shown["history"] = json!([]);
     if shown["action"] != "change" {
         if let Some(mut binding) = store.first::<Value>(READ_BINDING, (&subject, &target)).await? {
@@ -205,7 +205,7 @@ fn audit(rows: Vec<(Value, Option<Value>, Option<Value>)>, patterns: &Patterns) 
     let shown = |(mut row, before, after): (Value, Option<Value>, Option<Value>)| {
         row["before"] = before.unwrap_or_default();
         row["after"] = after.unwrap_or_default();
-        stored::record(row, patterns)
+        stored::record(row, patterns, Audience::Trusted)
     };
     rows.into_iter().map(shown).collect()
 }

@@ -136,6 +136,29 @@ fn a_rejection_quotes_only_harmless_values_to_a_wide_audience() {
 }
 
 #[test]
+fn a_rejection_that_the_database_has_cut_quotes_no_secret() {
+    let start = format!("a.yaml: {}.NEO4J_AUTH: the value is ", "k".repeat(979));
+    let cut: String = format!("{start}neo4j/FAKEpw99, not x as \"was\" says").chars().take(1_024).collect();
+    assert!(cut.contains("FAKE") && stored::quotes_value(&cut), "{cut}");
+    assert_eq!(stored::rejection_for(&cut, Patterns::NONE, |_| Audience::Wide), start + NOT_SHOWN);
+}
+
+#[test]
+fn a_stored_line_keeps_only_its_harmless_values() {
+    for line in [
+        "a.yaml: image.tag = v2, − debug, NEO4J_AUTH = X, and 3 more",
+        "a.yaml: ports + 8080, + 9090, env + X, − X",
+        "a.yaml: written",
+        "door.txt: X",
+        "codes.txt: − X, + X",
+    ] {
+        let stored = line.replace('X', "neo4j/FAKE");
+        assert_eq!(stored::changes(&stored, Patterns::NONE, Audience::Wide), line.replace('X', NOT_SHOWN));
+        assert_eq!(stored::changes(&stored, Patterns::NONE, Audience::Trusted), stored);
+    }
+}
+
+#[test]
 fn a_name_loses_the_items_that_are_not_harmless() {
     let patterns = Patterns { secret: Vec::new(), plain: vec!["b.yaml:hosts".to_owned()] };
     for (subject, expected) in [

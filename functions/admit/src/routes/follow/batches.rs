@@ -54,7 +54,10 @@ async fn with_summaries(
     let mut found = pipeline::service_layouts::asked_values(store, &changes).await?;
 
     let mut shown = Vec::new();
-    for member in members {
+    for mut member in members {
+        if member.action == Action::Change {
+            member.evidence = member.evidence.map(|evidence| redact::rejection(sight, &batch.partition, &evidence));
+        }
         let asked = found.remove(member.operation_id.as_str()).unwrap_or_default();
         let values = redact::values(sight, member.about(batch), member.target_key.as_str(), &asked);
         shown.push(Member { summary: summary(&values), ..Member::from(member) });

@@ -109,7 +109,7 @@ impl RulesFor<'_> {
     }
 
     fn propose(&self, keys: &str, is_open: bool) -> String {
-        let comment = "Every other person may propose a change, and read these values: also the secrets that Muster does not recognize.";
+        let comment = "Every other person may propose a change, and read the harmless values, such as versions.";
         if is_open || self.approvers.is_empty() {
             return self.with_approval(comment, "propose", keys);
         }
@@ -178,7 +178,7 @@ impl FirstRules {
             lines.push(format!("operators may change {}{except}", paths.join(", ")));
             lines.push(format!("deploy jobs may set only these keys there: {}", self.version_keys.join(", ")));
             lines.push(if self.is_open {
-                "EACH MEMBER MAY READ the values there, also the secrets that Muster does not recognize".to_owned()
+                "each member may propose changes there, and read the harmless values, such as versions".to_owned()
             } else {
                 "members may neither read nor change values; --members-read-values lets them read and propose".to_owned()
             });

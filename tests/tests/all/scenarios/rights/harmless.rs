@@ -73,6 +73,11 @@ async fn events_commits_merge_requests_and_the_log_have_the_tag_but_no_secret() 
     ] {
         assert!(text.contains("sha-1a2b3c4") && text.contains("NEO4J_AUTH") && !text.contains("FAKE"), "{text}");
     }
+
+    // An earlier release has stored such values.
+    journey.world.sql("UPDATE audit_record SET after_state = REPLACE(after_state, '(not shown)', 'storedFAKE')", ()).await;
+    let log = order(journey, "log", json!({})).await.to_string();
+    assert!(log.contains("NEO4J_AUTH = (not shown)") && !log.contains("FAKE"), "{log}");
     assert!(company.shows("approver", &format!("/requests/{rejected}"), &format!("the value is {NEW_AUTH}")).await);
 }
 
@@ -170,7 +175,10 @@ async fn a_proposer_reads_no_secret_in_a_rejection_or_in_the_errors_of_a_job() {
         }
     }
 
-    for (path, part) in [(rejected, "the value is (not shown)"), (failed, "/-/jobs/")] {
+    let batch: u64 = journey.world.scalar("SELECT batch_id FROM merge_batch_member WHERE evidence LIKE '%FAKE%'", ()).await;
+    for (path, part) in
+        [(format!("/batches/{batch}"), "the value is (not shown)"), (rejected, "the value is (not shown)"), (failed, "/-/jobs/")]
+    {
         let answer = read(&company, "proposer", &path).await.to_string();
         assert!(answer.contains(part) && !answer.contains("FAKE"), "{answer}");
         assert!(company.shows("approver", &path, NEW_AUTH).await, "{path}");

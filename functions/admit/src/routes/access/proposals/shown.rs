@@ -124,7 +124,7 @@ fn as_sent(mut content: Content) -> Content {
 fn lines(change: Option<&Change>, asked: &[String], values: &[ChangedValue], patterns: &Patterns) -> Vec<String> {
     let origin = |change: &Change, file: &FileEdit| origin_by_values(change, file, values, patterns);
     let mut lines = asked_from(change.filter(|change| change.sets_values()), origin, patterns, Audience::Trusted);
-    lines.extend(asked.iter().skip(lines.len()).map(|line| stored::changes(line, patterns)));
+    lines.extend(asked.iter().skip(lines.len()).map(|line| stored::changes(line, patterns, Audience::Trusted)));
     lines
 }
 
