@@ -28,6 +28,7 @@ mod receivers;
 mod record;
 mod renamed;
 mod requirements;
+mod role_bindings;
 mod values;
 
 use std::collections::BTreeSet;

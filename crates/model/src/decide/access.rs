@@ -2,5 +2,6 @@
 
 pub mod belongs;
 pub mod likeness;
+pub mod role_bindings;
 pub mod typed_name;
 pub mod used_name;

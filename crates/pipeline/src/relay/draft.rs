@@ -14,7 +14,7 @@ use shared::read::access::leavers;
 use shared::read::claim::changes::{add_names_to_grants, add_names_to_revokes, require_files_of_later_entries};
 
 use super::order::Ordered;
-use super::{EffectError, Relay, misspelled, old_paths, renamed, requirements};
+use super::{EffectError, Relay, misspelled, old_paths, renamed, requirements, role_bindings};
 use crate::contents::{base, first_rendering};
 use crate::forge::{At, ForgeResult, ProjectRef};
 
@@ -81,6 +81,10 @@ impl Relay {
             more.retain(|one| rendered.expelled.iter().all(|gone| gone.operation != one.operation));
             if more.is_empty() {
                 more = requirements::refused(&self.store, &rendered.learnt).await?;
+            }
+            if more.is_empty() {
+                more =
+                    Box::pin(role_bindings::refused(&self.store, scope, project.at(&*self.forge, head), &base, &left, &rendered)).await?;
             }
             if more.is_empty() {
                 Box::pin(renamed::add_new_names(&self.store, &left, &mut rendered.expelled)).await?;

@@ -223,7 +223,7 @@ pub async fn read_on_new_branch(relay: &Relay, key: &PartitionKey) -> Result<Opt
     if is_awaited {
         return Ok(Some(format!(
             "the partition accepts no request until its branch has a valid {FILE}: {why}. To work without rules there, run \
-             `muster rules off --partition {key}`"
+             `muster rules off --partition {key} -m REASON`"
         )));
     }
     Ok(Some(format!("the partition has rules, and accepts no grants until a sweep reads a valid {FILE} on the new branch: {why}")))

@@ -245,7 +245,7 @@ impl SetPartition {
         if tx.exists(FIND_RULES, (&self.partition,)).await? || tx.exists(FIND_RULES, (first,)).await? {
             return Ok(None);
         }
-        let cause = format!("this branch already works without rules; `muster rules on --partition {first}` turns them on");
+        let cause = format!("this branch already works without rules; `muster rules on --partition {first} -m REASON` turns them on");
         Ok(Some(if self.wish.require_rules {
             PartitionRefusal::UnfitSetting(InputError::invalid("require_rules", format!("require_rules: {cause}")))
         } else {

@@ -15,7 +15,7 @@ pub fn only_for_operators(partition: &PartitionKey, caller: &Identity, request: 
 
     format!(
         "{cause}. If this program has its own approvals, an operator can commit {FILE} with its rule, and run \
-         `muster rules on --partition {partition}`. Each other caller then needs a rule too. The file: rules: [{}]",
+         `muster rules on --partition {partition} -m REASON`. Each other caller then needs a rule too. The file: rules: [{}]",
         rule_for(caller, request)
     )
 }

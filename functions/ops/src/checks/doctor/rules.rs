@@ -85,7 +85,7 @@ fn without_rules(partition: &PartitionKey, senders: &BTreeSet<String>) -> Check 
     Check::warning(
         format!("rules.{partition}"),
         problem,
-        format!("commit {FILE} to the target branch, and run `muster rules on --partition {partition}`"),
+        format!("commit {FILE} to the target branch, and run `muster rules on --partition {partition} -m REASON`"),
     )
 }
 

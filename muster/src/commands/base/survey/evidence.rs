@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use edits::folded;
+use model::decide::access::role_bindings::binds_role;
 use places::{FileKind, without_comments};
 use serde_json::{Value, json};
 
@@ -241,12 +242,6 @@ fn has_only_contact_addresses(list: &List) -> bool {
         has_address && pairs.values().all(|capture| capture != ROLE)
     };
     !words::is_role(label(list)) && list.forms.iter().all(is_thing)
-}
-
-/// Whether the line belongs to a binding of Kubernetes, to the users of EKS, or to a policy of Argo CD.
-fn binds_role(line: &str) -> bool {
-    let key = line.trim_start_matches([' ', '-', '"']).split(['"', ':']).next().unwrap_or_default();
-    matches!(key, "roleRef" | "mapUsers" | "mapRoles" | "policy.csv") || key == "kind" && line.contains("RoleBinding")
 }
 
 /// The files that a word in their path marks as samples. `teams/docs.yaml` is none if other teams are beside it.

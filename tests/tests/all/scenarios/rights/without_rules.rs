@@ -1,11 +1,14 @@
 //! A partition without rules: only operators grant, revoke, and end the holds of others.
 
+use model::request::Request;
 use model::rules::Identity;
+use muster_tests::journey::Journey;
 use muster_tests::{World, principal};
 use serde_json::{Value, json};
 
 use super::company::{access, change, who};
 use crate::http::{Api, HttpAnswer};
+use crate::places::finish;
 
 async fn send(api: &Api, caller: &Identity, body: &Value) -> HttpAnswer {
     api.call(caller, "POST", "/requests", Some(body)).await
@@ -77,4 +80,46 @@ async fn a_caller_ends_and_replaces_only_its_own_holds() {
 
     assert_eq!(release("operator", &of_operator).await, 200);
     assert_eq!(hold("portal", "tag", "v2").await.status, 201);
+}
+
+#[tokio::test]
+async fn no_change_alters_a_role_binding_until_a_rule_allows_it() {
+    const BINDING: &str = "kind: RoleBinding\nroleRef:\n  name: view\nsubjects:\n  - name: ann\n";
+    let with_deployment = format!("kind: Deployment\nmetadata:\n  name: shop\ntag: v1\n---\n{BINDING}");
+    let journey = Journey::new().await;
+    let files = [("access/all.yaml", Some(with_deployment.as_str())), ("access/a.yaml", Some(BINDING)), ("access/b.yaml", Some(BINDING))];
+    journey.forge.push_as("dora", "main", &files, "Add manifests").await.expect("a push");
+    let send = async |name: &str, change: Value| {
+        let body = json!({ "action": "change", "subject_id": name, "target_key": "default", "change": change });
+        journey.world.admitted(Request::parse(body.to_string().as_bytes()).expect("a request")).await
+    };
+    let edit = |path: &str, at: Value, value: &str| json!({ "edits": [{ "path": path, "at": at, "set": value }] });
+    let raise = || edit("access/a.yaml", json!(["roleRef", "name"]), "cluster-admin");
+    let in_document = |number: u8, at: Value, value: &str| {
+        let mut change = edit("access/all.yaml", at, value);
+        change["edits"][0]["document"] = json!(number);
+        change
+    };
+
+    let refused = [
+        send("role", raise()).await,
+        send("beside", in_document(1, json!(["roleRef", "name"]), "cluster-admin")).await,
+        send("subject", json!({ "edits": [{ "path": "access/a.yaml", "at": ["subjects"], "add": { "name": "eve" }, "by": "name" }] })).await,
+        send("new", json!({ "files": [{ "path": "access/new.yaml", "content": BINDING }] })).await,
+        send("gone", json!({ "files": [{ "path": "access/b.yaml", "delete": true, "base": "b36beb45530399f5e55ff08a05b0ce577671d45310d9b23abb5f4ce82f7c55b0" }] })).await,
+    ];
+    let deploy = send("deploy", in_document(0, json!(["tag"]), "v2")).await;
+    finish(&journey).await;
+    for operation in &refused {
+        let message: String =
+            journey.world.scalar("SELECT COALESCE(message, '') FROM operation WHERE operation_id = ?", (operation,)).await;
+        assert!(journey.status_of(operation).await == "REJECTED" && message.contains("gives roles"), "{message}");
+    }
+    assert_eq!(journey.status_of(&deploy).await, "MERGED");
+    assert_eq!(journey.file_on_main("access/all.yaml"), Some(with_deployment.trim_end().replace("v1", "v2")));
+
+    journey.world.set_rules("rules: [{name: roles, paths: access/, callers: operators}]").await;
+    let allowed = send("allowed", raise()).await;
+    finish(&journey).await;
+    assert_eq!(journey.status_of(&allowed).await, "MERGED");
 }

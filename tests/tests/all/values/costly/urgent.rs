@@ -140,7 +140,7 @@ async fn frozen_shop() -> Journey {
 /// A hold that passes a freeze.
 async fn hotfix(journey: &Journey) -> OperationId {
     let request = Request { reason: Some("INCIDENT-7".to_owned()), ..hold(&[("tag", "hot")]) };
-    let member = Member { is_operator: true, ..asking(&person("ann"), request) };
+    let member = asking(&muster_tests::rules::operator("ann"), request);
     let operation = member.operation.clone();
     let _ = journey.world.ask_as(member).await;
     prepare(journey).await;

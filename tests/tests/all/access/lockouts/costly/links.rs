@@ -229,7 +229,7 @@ async fn offboard_locks_all_names_out_and_ends_their_proposals_and_approvals() {
     assert_eq!(answer["lockout"]["sub"], json!(person(DANA).principal));
     assert_eq!(world.approve(&approved, BOB).await, DecideOutcome::Counted { given: 1, needed: 2 });
     assert_refused(&me(&api, &person(DANA)).await, "locked out");
-    assert_refused(&ask(&api, &person(ANN), "grant", DANA, "wiki").await, "only an operator");
+    assert_refused(&ask(&api, &person(ANN), "grant", DANA, "wiki").await, "was offboarded");
     assert_order_refused(&order(&journey, "unlink", json!({ "subject_id": DANA })).await, "is locked out");
     done(&journey, "offboard", "eve").await;
     assert_order_refused(&order_link(&journey, "eve-gl", &["eve"]).await, "is locked out");
