@@ -29,7 +29,7 @@ pub use groups::{group_key, member_of};
 pub use identity::{Callers, Identity, Kind};
 pub use judge::{JudgedRequest, Mismatch};
 pub use keys::KeyPattern;
-pub use missed_files::{folders_to_compare, missed_files};
+pub use missed_files::{Missed, folders_to_compare, missed_files};
 pub use pattern::Pattern;
 pub use persons::{Persons, UNLINKED};
 pub use unmet::{Reach, unmet};

@@ -3,7 +3,7 @@
 use std::collections::btree_map::{BTreeMap, Entry};
 
 use model::ids::Principal;
-use model::rules::{FILE, Rules};
+use model::rules::{FILE, Missed, Rules, folders_to_compare, missed_files};
 use shared::BoxFuture;
 use shared::StoreError;
 use shared::read::sweep::rules_files::RulesFile;
@@ -11,7 +11,7 @@ use shared::store::Store;
 use shared::transactions::command::{Command, CommandOutcome};
 use shared::transactions::operate::store_rules::{NoteRules, Snapshot, StoreRules};
 
-use crate::forge::{At, EDITED_BYTES_MAX, FileContent, ForgeResult, Kind, PathQuery};
+use crate::forge::{At, Depth, EDITED_BYTES_MAX, FileContent, ForgeResult, Kind, PathQuery};
 use crate::relay::EffectError;
 
 /// The rules file at the head of the target branch.
@@ -24,7 +24,7 @@ pub enum RulesOnBranch {
     Unusable(Vec<String>),
 }
 
-/// Makes no call if the file was compared at this commit before, one if it has not changed, and else two.
+/// Makes no call if the file was compared at this commit before, one if it has not changed, and else two and those of [`missed`].
 pub async fn read(At { forge, project, commit }: At<'_>, stored: Option<&RulesFile>) -> ForgeResult<RulesOnBranch> {
     let unusable = |problem: String| Ok(RulesOnBranch::Unusable(vec![problem]));
     let commit_sha = commit.to_owned();
@@ -46,13 +46,31 @@ pub async fn read(At { forge, project, commit }: At<'_>, stored: Option<&RulesFi
         return Ok(RulesOnBranch::Same);
     }
     match forge.read_file(project, &commit_sha, FILE, &file.blob_id).await? {
-        FileContent::Text(text) => Ok(match Rules::parse(&text) {
-            Ok(rules) => RulesOnBranch::Valid(Snapshot { commit_sha, blob_id: file.blob_id, rules }),
-            Err(problems) => RulesOnBranch::Unusable(problems),
-        }),
+        FileContent::Text(text) => {
+            let rules = match Rules::parse(&text) {
+                Ok(rules) => rules,
+                Err(problems) => return Ok(RulesOnBranch::Unusable(problems)),
+            };
+            let mut slips = missed(project.at(forge, commit), &rules, &[]).await?;
+            slips.retain(|missed| missed.has_similar_file);
+            if !slips.is_empty() {
+                return Ok(RulesOnBranch::Unusable(slips.into_iter().map(|missed| missed.sentence).collect()));
+            }
+            Ok(RulesOnBranch::Valid(Snapshot { commit_sha, blob_id: file.blob_id, rules }))
+        }
         FileContent::NotText => unusable(format!("{FILE} is not UTF-8 text")),
         FileContent::TooLarge => unusable(format!("{FILE} has more than {EDITED_BYTES_MAX} bytes")),
     }
+}
+
+/// The patterns that miss their files at this commit. It lists only the folders of rules that keep files closed.
+pub async fn missed(at: At<'_>, rules: &Rules, paths_of_places: &[String]) -> ForgeResult<Vec<Missed>> {
+    let mut files = Vec::new();
+    for folder in folders_to_compare(rules) {
+        let entries = at.forge.list_folder(at.project, at.commit, folder, Depth::All).await?;
+        files.extend(entries.into_iter().filter(|entry| entry.kind != Kind::Folder).map(|entry| entry.path));
+    }
+    Ok(missed_files(rules, &files, paths_of_places))
 }
 
 /// Result of [`refresh`].

@@ -173,7 +173,8 @@ async fn every_route_responds_as_the_api_description_says() {
 /// The caller is no person, so it cannot decide. The database gets the rules and one decision directly.
 async fn call_with_rules(contract: &mut Contract, server: &Server, journey: &Journey) {
     let rules = json!({ "rules": [{
-        "name": "billing", "actions": ["grant", "revoke"], "targets": ["billing-db"], "callers": ["operators"], "subjects": ["*"],
+        "name": "billing", "actions": ["grant", "revoke"], "targets": ["billing-db"], "subjects": ["*"],
+        "callers": ["caller:developer@localhost"],
         "longest": "1d", "approvers": ["bob@example.com", "cem@example.com"], "approvals": 2, "review_every": "1d",
     }] });
     journey.world.set_rules(&rules.to_string()).await;

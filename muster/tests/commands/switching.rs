@@ -9,7 +9,7 @@ rules:
   - name: billing
     actions: [grant]
     targets: [billing-*]
-    callers: [operators]
+    callers: [operators, 'token:ana']
     subjects: ['*']
     approvers: [bob@example.com]
 ";
@@ -48,7 +48,11 @@ async fn rules_go_on_after_the_fence_and_doctor_warns_while_they_are_off() {
         0,
         &format!("Rules are on for `default`, from muster-rules.yaml of commit {}.", &commit[..8]),
     );
-    expect(operate(&["rules", "show", "--partition", "default"]).await, 0, "billing\tgrant\tbilling-*\toperators\t\tbob@example.com");
+    expect(
+        operate(&["rules", "show", "--partition", "default"]).await,
+        0,
+        "billing\tgrant\tbilling-*\toperators, token:ana\t\tbob@example.com",
+    );
     assert!(!operate(&["doctor"]).await.out.contains(warning));
     expect(operate(&["grant", "ann", "billing-db"]).await, 0, "bob@example.com");
     expect(operate(&["forget", "bob@example.com", "-m", "has left", "--dry-run"]).await, 0, "partition default names the person");

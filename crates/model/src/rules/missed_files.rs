@@ -31,27 +31,51 @@ fn easier_rules(rules: &Rules, at: usize) -> impl Iterator<Item = &Rule> {
     rules.rules[at + 1..].iter().filter(|later| !strict.paths.is_empty() && !later.paths.is_empty() && later.needed() < strict.needed())
 }
 
-/// One sentence for each finding. `of_places` has the paths of the places, whose files a grant may create later.
-pub fn missed_files(rules: &Rules, files: &[String], of_places: &[String]) -> Vec<String> {
+/// A pattern that misses its file.
+pub struct Missed {
+    pub sentence: String,
+    /// A similar file is open, so the pattern has a slip. Otherwise its file may have been deleted.
+    pub has_similar_file: bool,
+}
+
+/// `of_places` has the paths of the places, whose files a grant may create later.
+pub fn missed_files(rules: &Rules, files: &[String], of_places: &[String]) -> Vec<Missed> {
     let mut found = Vec::new();
     for (at, rule) in rules.rules.iter().enumerate() {
-        let name = &rule.name;
-        for exception in &rule.except {
-            if files.iter().chain(of_places).any(|file| exception.covers_path(file)) {
-                continue;
-            }
-            let hint = similar(exception, files.iter()).map(|meant| format!(" (did you mean {meant}?)")).unwrap_or_default();
-            found.push(format!("the exception {exception} of the rule {name} fits no file{hint}"));
-        }
+        found.extend(missed_by_exceptions(rule, files, of_places));
 
         // A path may be meant for a file that comes later. It is a slip only if a similar file needs fewer approvals.
         for path in rule.paths.iter().filter(|path| !files.iter().any(|file| path.matches_path(file))) {
             let open = files.iter().filter(|file| !rule.has_path(file) && easier_rules(rules, at).any(|later| later.has_path(file)));
             if let Some(meant) = similar(path, open) {
-                found
-                    .push(format!("the path {path} of the rule {name} fits no file, and a later rule allows {meant} with fewer approvals"));
+                let name = &rule.name;
+                let sentence =
+                    format!("the path {path} of the rule {name} fits no file, and a later rule allows {meant} with fewer approvals");
+                found.push(Missed { sentence, has_similar_file: true });
             }
         }
+    }
+    found
+}
+
+/// An exception takes out only what the paths of its rule have.
+fn missed_by_exceptions(rule: &Rule, files: &[String], of_places: &[String]) -> Vec<Missed> {
+    let has_file = |file: &&String| rule.paths.iter().any(|path| path.matches_path(file));
+    let reaches_place = |place: &&String| match place.split_once(['{', '*']) {
+        Some((start, _)) => rule.paths.iter().any(|path| path.matches_below(start.trim_end_matches(|c| c != '/'))),
+        None => has_file(place),
+    };
+
+    let mut found = Vec::new();
+    for exception in &rule.except {
+        if files.iter().filter(has_file).chain(of_places.iter().filter(reaches_place)).any(|file| exception.covers_path(file)) {
+            continue;
+        }
+        let open = || files.iter().filter(|file| rule.has_path(file));
+        let meant = similar(exception, open()).or_else(|| similar(&Pattern::new(format!("**/{exception}")), open()));
+        let hint = meant.as_ref().map(|meant| format!(" (did you mean {meant}?)")).unwrap_or_default();
+        let sentence = format!("the exception {exception} of the rule {} fits no file among its paths{hint}", rule.name);
+        found.push(Missed { sentence, has_similar_file: meant.is_some() });
     }
     found
 }
@@ -103,8 +127,11 @@ mod tests {
 
     fn found(first: &str) -> String {
         let file = format!("rules: [{{name: a, callers: everyone, {first}}}, {{name: b, callers: everyone, paths: apps/}}]");
-        let files = ["apps/production/rbac.yaml", "apps/eu1/shop.yaml", "apps/shop.yaml"].map(str::to_owned);
-        missed_files(&Rules::parse(&file).expect("valid"), &files, &["apps/{target_key}/owners.yaml".to_owned()]).join("\n")
+        let files =
+            ["apps/production/rbac.yaml", "apps/eu1/shop.yaml", "apps/shop.yaml", "production/README.md", "a.yaml"].map(str::to_owned);
+        let of_places = ["apps/{target_key}/owners.yaml", "teams/{target_key}.yaml"].map(str::to_owned);
+        let missed = missed_files(&Rules::parse(&file).expect("valid"), &files, &of_places);
+        missed.into_iter().map(|missed| missed.sentence).collect()
     }
 
     #[test]
@@ -118,7 +145,10 @@ mod tests {
             ("apps/production/*.yml", "(did you mean apps/production/rbac.yaml?)"),
             ("**/rabc.yaml", "(did you mean apps/production/rbac.yaml?)"),
             ("apps/prodution/", "(did you mean apps/production/?)"),
-            ("apps/vault.yaml", "of the rule a fits no file"),
+            ("production/", "(did you mean apps/production/?)"),
+            ("*.yaml", "(did you mean apps/eu1/shop.yaml?)"),
+            ("teams/", "fits no file among its paths"),
+            ("apps/vault.yaml", "of the rule a fits no file among its paths"),
         ] {
             let found = found(&format!("paths: apps/, except: '{exception}'"));
             assert!(found.ends_with(end), "{exception}: {found}");

@@ -112,7 +112,7 @@ async fn check_fails_for_a_slip_in_an_exception_or_a_place() {
     let write = |name: &str, text: &str| std::fs::write(folder.join(name), text).expect("it can be written");
     let line = "rules check --person ann --path apps/production/rbac.yaml";
     for (exception, words) in [
-        ("apps/production/rbac.yml", "fits no file (did you mean apps/production/rbac.yaml?)"),
+        ("apps/production/rbac.yml", "fits no file among its paths (did you mean apps/production/rbac.yaml?)"),
         ("apps/production/rbac.yaml apps/quota.yaml", "add the missing comma"),
         ("apps/production", "it has apps/production in except"),
     ] {

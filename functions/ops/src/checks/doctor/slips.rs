@@ -3,10 +3,10 @@
 use std::time::Instant;
 
 use api::ops::checks::Check;
+use model::rules::FILE;
 use model::rules::stored::RuleSet;
-use model::rules::{FILE, folders_to_compare, missed_files};
 use model::slips::in_places;
-use pipeline::forge::{Depth, Forge, ForgeResult, Kind, ProjectRef};
+use pipeline::forge::{Forge, ForgeResult, ProjectRef};
 use pipeline::relay::Relay;
 use pipeline::rules_file::{self, RulesOnBranch};
 use shared::StoreError;
@@ -74,12 +74,7 @@ async fn of_rules(forge: &dyn Forge, partition: &Partition, set: &RuleSet, paths
         return Ok(vec![Check::failed(name(partition), problem, todo)]);
     }
 
-    let mut files = Vec::new();
-    for folder in folders_to_compare(&set.rules) {
-        let entries = forge.list_folder(&project, &head, folder, Depth::All).await?;
-        files.extend(entries.into_iter().filter(|entry| entry.kind != Kind::Folder).map(|entry| entry.path));
-    }
     let todo = format!("correct or remove this pattern in {FILE} on the target branch");
-    let missed = missed_files(&set.rules, &files, paths_of_places);
-    Ok(missed.into_iter().map(|problem| Check::failed(name(partition), problem, &todo)).collect())
+    let missed = rules_file::missed(project.at(forge, &head), &set.rules, paths_of_places).await?;
+    Ok(missed.into_iter().map(|missed| Check::failed(name(partition), missed.sentence, &todo)).collect())
 }

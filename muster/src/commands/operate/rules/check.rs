@@ -104,7 +104,7 @@ fn missed_in_checkout(check: &Check, rules: &Rules, reach: Option<&Reach>) -> Re
         .map_err(|why| Failure::new(Kind::Usage, format!("the rules cannot be compared with the files of the checkout: {why}")))?;
     let files: Vec<String> = listed.split_terminator('\0').map(str::to_owned).collect();
     let of_places = reach.and_then(|reach| reach.places.as_ref()).map(Places::all_patterns).unwrap_or_default();
-    Ok(missed_files(rules, &files, &of_places))
+    Ok(missed_files(rules, &files, &of_places).into_iter().map(|missed| missed.sentence).collect())
 }
 
 /// Where the places come from, and the places. `None`: they are not known, or no rule needs them.

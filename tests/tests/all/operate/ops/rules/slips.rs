@@ -16,16 +16,30 @@ async fn doctor_fails_for_an_exception_that_fits_no_file() {
     let journey = with_rules("bob").await;
     push(&journey, "main", "access/apps/rbac.yaml", Some("kind: RoleBinding\n")).await;
 
-    push(&journey, "main", FILE, Some(&with_exception("access/apps/rbac.yml"))).await;
+    push(&journey, "main", FILE, Some(&with_exception("access/apps/deleted.yaml"))).await;
     journey.sweep().await;
     let found = check(&journey, "patterns.default", SignIn::Without).await;
-    assert!(found["ok"] == false && found["problem"].to_string().contains("did you mean access/apps/rbac.yaml?"), "{found}");
+    assert!(found["ok"] == false && found["problem"].to_string().contains("fits no file"), "{found}");
+    assert_eq!(listed(&journey).await["rules"][0]["name"], "deploy");
 
     for right in ["access/apps/rbac.yaml", "access/apps"] {
         push(&journey, "main", FILE, Some(&with_exception(right))).await;
         journey.sweep().await;
         assert_eq!(check(&journey, "patterns.default", SignIn::Without).await, Value::Null, "{right}");
     }
+}
+
+#[tokio::test]
+async fn a_file_whose_exception_misses_a_similar_file_does_not_replace_the_rules() {
+    let journey = with_rules("bob").await;
+    push(&journey, "main", "access/apps/rbac.yaml", Some("kind: RoleBinding\n")).await;
+    push(&journey, "main", FILE, Some(&with_exception("access/apps/rbac.yml"))).await;
+
+    journey.sweep().await;
+
+    assert_eq!(listed(&journey).await["rules"][0]["name"], "all");
+    let found = check(&journey, "rules.default", SignIn::Without).await;
+    assert!(found["ok"] == false && found["problem"].to_string().contains("did you mean access/apps/rbac.yaml?"), "{found}");
 }
 
 #[tokio::test]
