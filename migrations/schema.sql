@@ -1,7 +1,7 @@
 -- The tables of Muster, as all migrations together make them. A test compares this file with a migrated database.
 -- It is no migration, so do not create a database from it: run `muster migrate`.
 --
--- Newest migration: 65
+-- Newest migration: 66
 --
 --   1. The core: requests, batches and accesses
 --   2. Around the core: partitions, targets, contents and effects
@@ -184,6 +184,7 @@ CREATE TABLE operation (
   KEY idx_target (target_key, operation_id),
   KEY idx_status_operation (status, operation_id),
   KEY idx_requester (requested_by, operation_id),
+  KEY idx_superseded_by (superseded_by),
   CONSTRAINT ck_operation_id CHECK (operation_id REGEXP '^[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}'),
   CONSTRAINT ck_operation_subject CHECK (
     subject_id NOT REGEXP '[^ -~[:^ascii:]]' AND LENGTH(TRIM(subject_id)) = LENGTH(subject_id) AND subject_id NOT IN ('', '.', '..')),

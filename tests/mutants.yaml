@@ -5340,13 +5340,6 @@
   replacement: "FALSE"
   killers: [contract::objections::a_job_that_sends_its_value_again_inherits_the_objection]
 
-- id: S-hold-inherits-no-objection
-  what: "a hold inherits no objection"
-  statement: objectors.list_of_members
-  text: "mark.holds = 1"
-  replacement: "FALSE"
-  killers: [contract::objections::a_hold_inherits_no_objection]
-
 - id: S-several-repositories
   what: "a change that fits several repositories must name one"
   statement: siblings.read_reaches

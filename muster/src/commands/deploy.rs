@@ -118,7 +118,7 @@ impl Options {
     ) -> Result<(), Failure> {
         let mut body = addressed(body, to);
         // The command knows of no second repository, but it may not see all. Without a target, the server checks that only one fits.
-        if self.which.target.is_none() && to.label.repository.is_none() {
+        if to.target == NO_TARGET && self.which.target.is_none() && to.label.repository.is_none() {
             body.target_key.clear();
         }
         let answer = self.post(client, &body, screen).await;

@@ -7,6 +7,7 @@ pub mod corrections;
 pub mod events;
 pub mod failed;
 pub mod looks;
+mod objectors;
 pub mod red_target;
 pub mod rejected;
 pub mod requesters;

@@ -125,8 +125,8 @@ pub(super) struct Checks {
     pub optional: Vec<Check>,
     /// The required names without a check.
     missing: Vec<String>,
-    /// The names of the checks in `required` that are there only because they are red.
-    only_red: Vec<String>,
+    /// The names of the checks in `required` that are there only because they run or are red.
+    only_heeded: Vec<String>,
     /// A commit without a required check passes.
     needs_none: bool,
 }
@@ -138,7 +138,7 @@ impl Checks {
         let (required, optional): (Vec<_>, Vec<_>) = all.iter().cloned().partition(|check| names.clone().any(|name| means(name, check)));
         let required: Vec<Check> = required.into_iter().map(|check| check.judged_by_its_run(&all)).collect();
         let missing = names.filter(|name| !required.iter().any(|check| means(name, check))).cloned().collect();
-        Self { required, optional, missing, only_red: Vec::new(), needs_none: false }
+        Self { required, optional, missing, only_heeded: Vec::new(), needs_none: false }
     }
 
     /// The check that decides.
@@ -185,7 +185,7 @@ impl Checks {
     pub fn note(&self) -> Option<String> {
         if let Some(check) = self.worst().filter(|check| check.state > CheckState::Underway) {
             let cause = check.cause.as_ref().map(|name| format!(", and {name} of the same run has not passed")).unwrap_or_default();
-            let cure = if self.only_red.contains(&check.name) { unnamed::RED_STOPS } else { "" };
+            let cure = if self.only_heeded.contains(&check.name) { unnamed::STILL_COUNTS } else { "" };
             return Some(format!("the check {} reports {}{cause}{cure}", check.name, check.word));
         }
         let underway = self.required.iter().filter(|check| check.state == CheckState::Underway).map(|check| &check.name);
@@ -193,9 +193,13 @@ impl Checks {
             return Some(format!("the required check {name} passes after a person comments `atlantis apply` on the pull request"));
         }
         // An optional check may be a required one with a typing error.
-        let others: Vec<&str> = self.optional.iter().take(NAMED_MAX).map(|check| check.name.as_str()).collect();
+        let others = self.optional.iter().map(|check| &check.name).chain(&self.only_heeded);
+        let others: Vec<&str> = others.take(NAMED_MAX).map(String::as_str).collect();
         let others = if others.is_empty() { String::new() } else { format!(" (the commit has {})", others.join(", ")) };
-        (!self.missing.is_empty()).then(|| format!("no status matches the required {}{others}", self.missing.join(", ")))
+        if !self.missing.is_empty() {
+            return Some(format!("no status matches the required {}{others}", self.missing.join(", ")));
+        }
+        self.only_heeded.first().map(|name| format!("the check {name} has not ended{}", unnamed::STILL_COUNTS))
     }
 
     /// The page of the check that decides.

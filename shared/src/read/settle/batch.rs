@@ -1,7 +1,5 @@
 //! A batch as the relay and the settlement read it.
 
-use std::collections::BTreeSet;
-
 use model::access_layout::AccessLayout;
 use model::batch_step::BatchStep;
 use model::decide::claim::render::Members;
@@ -15,6 +13,7 @@ use model::state::{BatchStatus, FailCause};
 
 use crate::error::StoreError;
 use crate::read::claim::changes::changes;
+use crate::read::settle::objectors::earlier_objectors;
 use crate::read::siblings::shares_branch;
 use crate::sql::sql;
 use crate::store::Store;
@@ -48,7 +47,7 @@ pub struct Batch {
     /// Who has requested changes in its merge request, when Muster last read that.
     #[mysql(json)]
     pub objectors: Vec<String>,
-    /// The same for the earlier batches of its members. It is read only for an active batch.
+    /// The same for the earlier batches of its members, and of the requests that they have replaced. It is read only for an active batch.
     #[mysql(json)]
     pub earlier_objectors: Vec<String>,
     pub look_digest: Option<String>,
@@ -175,13 +174,6 @@ const FIND_MERGE_OF_SIBLING: &str = sql!(
           OR other.status = {BatchStatus::Succeeded} AND other.updated_at >= (SELECT created_at FROM merge_batch WHERE id = ?)) LIMIT 1"
 );
 
-const LIST_EARLIER_OBJECTORS: &str = "/* batch.list_earlier_objectors */ \
-    SELECT earlier.objectors FROM merge_batch_request claimed FORCE INDEX (idx_batch) \
-    STRAIGHT_JOIN merge_batch_member past FORCE INDEX (idx_operation) \
-        ON past.operation_id = claimed.operation_id AND past.batch_id < claimed.batch_id \
-    STRAIGHT_JOIN merge_batch earlier FORCE INDEX (PRIMARY) ON earlier.id = past.batch_id \
-    WHERE claimed.batch_id = ? AND earlier.objectors IS NOT NULL";
-
 const FIND_BY_TOKEN: &str = "/* batch.find_by_token */ \
     SELECT b.id, p.project_id FROM merge_batch b JOIN merge_partition p ON p.partition_key = b.partition_key WHERE b.claim_token = ?";
 
@@ -226,14 +218,6 @@ pub async fn find(store: &Store, id: BatchId) -> Result<Option<Batch>, StoreErro
     let sibling_merged = is_open && store.first::<i64>(FIND_MERGE_OF_SIBLING, (&batch.partition, id)).await?.is_some();
     let earlier_objectors = if batch.status.is_active() { earlier_objectors(store, id).await? } else { Vec::new() };
     Ok(Some(Batch { sibling_merged, earlier_objectors, ..batch }))
-}
-
-async fn earlier_objectors(store: &Store, id: BatchId) -> Result<Vec<String>, StoreError> {
-    let mut all = BTreeSet::new();
-    for names in store.rows::<String>(LIST_EARLIER_OBJECTORS, (id,)).await? {
-        all.extend(serde_json::from_str::<Vec<String>>(&names)?);
-    }
-    Ok(Vec::from_iter(all))
 }
 
 pub async fn find_by_token(store: &Store, token: ClaimToken) -> Result<Option<BatchId>, StoreError> {

@@ -25,14 +25,10 @@ use crate::read::marks::READ_MARKS_BESIDE;
 use crate::sql::sql;
 use crate::tx::{Begin, Guarded, Tx, TxResult, outcomes, refuse, rerun};
 
-/// It finds no request that has met an objection, because the new request would merge without it.
 const READ_REPLACED_REQUEST: &str = "/* send_again.read_replaced_request */ \
     SELECT content.content, request.priority, request.approval_ref, request.reason, request.requester, request.clearance \
     FROM operation request FORCE INDEX (PRIMARY) \
-    STRAIGHT_JOIN operation_content content FORCE INDEX (PRIMARY) ON content.operation_id = request.operation_id \
-    WHERE request.operation_id = ? AND NOT EXISTS (SELECT 1 FROM merge_batch_member past FORCE INDEX (idx_operation) \
-        STRAIGHT_JOIN merge_batch earlier FORCE INDEX (PRIMARY) ON earlier.id = past.batch_id \
-        WHERE past.operation_id = request.operation_id AND earlier.objectors <> '[]')";
+    STRAIGHT_JOIN operation_content content FORCE INDEX (PRIMARY) ON content.operation_id = request.operation_id WHERE request.operation_id = ?";
 
 const END_RETURNS: &str = sql!(
     "/* send_again.end_returns */ UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS asked \

@@ -59,9 +59,11 @@ impl Beside {
     }
 
     /// The parts of the schema that matter to a version without the newest migration. MariaDB shows a missing default as the text NULL.
+    /// When a table changes, MySQL gives a text in a generated column the character set of the column that it is compared with.
     async fn parts(&mut self) -> BTreeSet<Part> {
         const PARTS: &str = "
-            SELECT 'column', CONCAT(table_name), CONCAT(column_name), CONCAT_WS(' ', column_type, collation_name, NULLIF(column_default, 'NULL'), extra, generation_expression),
+            SELECT 'column', CONCAT(table_name), CONCAT(column_name), CONCAT_WS(' ', column_type, collation_name, NULLIF(column_default, 'NULL'), extra,
+                       REGEXP_REPLACE(generation_expression, '_(utf8mb4|ascii)', '')),
                    IF(is_nullable = 'NO' AND column_default IS NULL AND extra NOT LIKE '%auto_increment%' AND extra NOT LIKE '%GENERATED%', 1, 0)
             FROM information_schema.columns WHERE table_schema = ?
             UNION ALL
@@ -145,8 +147,8 @@ async fn the_previous_version_works_after_each_migration() {
     beside.drop().await;
 }
 
-/// Admissions use a column of this migration.
-const NEEDED: i32 = 65;
+/// Each read of an active batch uses a key of this migration.
+const NEEDED: i32 = 66;
 
 #[tokio::test]
 async fn requests_land_without_the_last_migration() {

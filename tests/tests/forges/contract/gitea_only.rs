@@ -125,7 +125,7 @@ async fn a_required_check_is_found_behind_a_page_of_optional_ones() {
     let proposal = tested.propose(1).await;
     tested.let_pipeline_pass(&proposal.head).await;
     for number in 0..50 {
-        let status = json!({ "context": format!("optional/{number}"), "state": "pending" });
+        let status = json!({ "context": format!("optional/{number}"), "state": "success" });
         tested.call_gitea(User::Person, "POST", &format!("/statuses/{}", proposal.head), status).await;
     }
     assert_eq!(tested.order_merge(&proposal).await, ArmAnswer::Merged);

@@ -96,23 +96,40 @@ async fn a_hold_passes_the_requests_with_an_objection() {
     merges_after_approval(&team, &held_after(&team, &of_hold).await).await;
 }
 
-#[tokio::test]
-async fn a_replaced_value_with_an_objection_does_not_return() {
-    for (has_objection, requests) in [(false, 3), (true, 2)] {
-        let team = Team::new(ForgeKind::GitHub).await;
-        let replaced = team.deploy("shop", "v2").await;
-        let first = team.opened_after(None).await;
-        if has_objection {
-            team.tested.request_changes(iid(&first)).await;
-        }
-        team.muster.order("requeue", json!({ "batch_id": first.id })).await;
-        let newer = team.deploy("shop", "v3").await;
-        assert_eq!(team.muster.status_of(&replaced).await, "CLOSED");
+/// The request for `v2` has met an objection, and waits again.
+async fn objected_and_waiting() -> (Team, Batch) {
+    let team = Team::new(ForgeKind::GitHub).await;
+    team.deploy("shop", "v2").await;
+    let first = team.opened_after(None).await;
+    team.tested.request_changes(iid(&first)).await;
+    team.muster.order("requeue", json!({ "batch_id": first.id })).await;
+    (team, first)
+}
 
-        team.muster.order("withdraw", json!({ "operation_id": newer })).await;
-        team.muster.round().await;
-        assert_eq!(team.muster.world.count("operation").await, requests);
-    }
+#[tokio::test]
+async fn a_job_that_sends_its_value_again_inherits_the_objection() {
+    let (team, first) = objected_and_waiting().await;
+    team.deploy("shop", "v2").await;
+    team.deploy("shop", "v2").await;
+    assert_eq!(team.muster.world.count("operation WHERE code = 'superseded'").await, 2);
+    merges_after_approval(&team, &held_after(&team, &first).await).await;
+}
+
+#[tokio::test]
+async fn a_replaced_value_returns_with_its_objection() {
+    let (team, first) = objected_and_waiting().await;
+    let newer = team.deploy("shop", "v3").await;
+    team.muster.order("withdraw", json!({ "operation_id": newer })).await;
+    merges_after_approval(&team, &held_after(&team, &first).await).await;
+}
+
+#[tokio::test]
+async fn a_hold_of_the_same_key_inherits_no_objection() {
+    let (team, first) = objected_and_waiting().await;
+    let mut hold = set("shop", &[("tag", "v0")]);
+    hold.order.hold = true;
+    team.muster.world.admitted(hold).await;
+    team.land(&team.opened_after(Some(&first)).await).await;
 }
 
 /// The id of the pipeline of the train that the merge request has joined.

@@ -121,8 +121,12 @@ pub async fn only_a_declaration_lets_a_batch_merge_over_a_red_check(kind: ForgeK
     let mut tested = TestForge::new(kind).await;
     let proposal = tested.propose(1).await;
     tested.let_pipeline_pass(&proposal.head).await;
+    report(&tested, kind, &proposal.head, "atlantis/apply", "pending").await;
+    tested.facts_when(&proposal, "a pass without Atlantis", |facts| facts.pipeline == PipelineState::Passed).await;
     report(&tested, kind, &proposal.head, "coverage", "pending").await;
-    tested.facts_when(&proposal, "a pass without the optional check", |facts| facts.pipeline == PipelineState::Passed).await;
+    let waits = tested.facts_when(&proposal, "the wait for the optional check", |facts| facts.pipeline == PipelineState::Underway).await;
+    assert!(waits.pipeline_note.is_some_and(|note| note.contains("coverage has not ended") && note.contains("--no-checks")));
+    assert_eq!(tested.order_merge(&proposal).await, ArmAnswer::Waits);
 
     report(&tested, kind, &proposal.head, "coverage", "failure").await;
     for setting in [None, Some(Vec::new())] {

@@ -1,16 +1,18 @@
 //! What a check means for a merge if neither the forge nor the partition requires it.
 
+use model::settings::apply_checks::ATLANTIS_APPLY;
+
 use super::{Check, CheckState, Checks, RunState};
 use crate::forge::ProjectRef;
 
-pub(super) const RED_STOPS: &str = "; it is not required, but a red check stops the merge unless the partition has `--no-checks`";
+pub(super) const STILL_COUNTS: &str = "; it is not required, but Muster heeds each check unless the partition has `--no-checks`";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Unnamed {
     /// An operator has declared `--no-checks`.
     Ignored,
-    /// Muster does not wait for it, and does not merge while it is red.
-    StopsIfRed,
+    /// Muster does not merge while it runs or is red.
+    Heeded,
     /// Nobody has named a check, so each one that appears must pass.
     Required,
 }
@@ -23,7 +25,7 @@ impl Unnamed {
         } else if project.expects_no_ci() && !has_names {
             Self::Required
         } else {
-            Self::StopsIfRed
+            Self::Heeded
         }
     }
 
@@ -31,9 +33,11 @@ impl Unnamed {
         let is_red = check.state >= CheckState::Broken;
         // Its workflow allows it to fail, with `continue-on-error`.
         let may_fail = is_red && run_state(check) == Some(RunState::Passed);
+        // Atlantis leaves this check pending until a person applies.
+        let is_running = check.state == CheckState::Underway && !check.name.starts_with(ATLANTIS_APPLY);
         match self {
             Self::Ignored => false,
-            Self::StopsIfRed => is_red && !may_fail,
+            Self::Heeded => is_running || (is_red && !may_fail),
             Self::Required => !may_fail,
         }
     }
@@ -54,7 +58,7 @@ impl Checks {
     pub fn of_target(self, project: &ProjectRef) -> Self {
         match Unnamed::of(project, self.has_names()) {
             Unnamed::Required => self.with(Unnamed::Required),
-            Unnamed::Ignored | Unnamed::StopsIfRed => self,
+            Unnamed::Ignored | Unnamed::Heeded => self,
         }
     }
 
@@ -69,7 +73,7 @@ impl Checks {
 
     /// Makes the optional checks required that count.
     fn with(mut self, unnamed: Unnamed) -> Self {
-        self.needs_none = !self.has_names() && unnamed != Unnamed::StopsIfRed;
+        self.needs_none = !self.has_names() && unnamed != Unnamed::Heeded;
 
         let all = [&self.required[..], &self.optional[..]].concat();
         // A required check already stands for its cause.
@@ -80,8 +84,8 @@ impl Checks {
             if run_state(&check) == Some(RunState::Underway) {
                 check.state = CheckState::Underway;
             }
-            if unnamed == Unnamed::StopsIfRed {
-                self.only_red.push(check.name.clone());
+            if unnamed == Unnamed::Heeded {
+                self.only_heeded.push(check.name.clone());
             }
             self.required.push(check);
         }

@@ -1,4 +1,4 @@
-//! The required statuses of a commit are its pipeline. Gitea's combined state is not used, because it also waits for optional ones.
+//! The required statuses of a commit are its pipeline. Gitea's combined state is not used, because it shows no missing check.
 
 use reqwest::Url;
 use serde::Deserialize;

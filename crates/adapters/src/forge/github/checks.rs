@@ -1,4 +1,4 @@
-//! The required check runs and statuses of a commit are its pipeline. GitHub's combined state is not used: it also waits for others.
+//! The required check runs and statuses of a commit are its pipeline. GitHub's combined state is not used: it shows no missing one.
 
 use std::collections::{BTreeMap, BTreeSet};
 
