@@ -57,6 +57,7 @@ impl Rules {
             rules.extend(rule);
         }
         problems.extend(slips::evaded_approvals(&rules));
+        problems.extend(slips::approvals_evaded_by_target(&rules));
         let rules = Self { readers, rules };
         if serde_json::to_string(&rules).is_ok_and(|stored| stored.len() > EXPANDED_BYTES_MAX) {
             problems.push(format!("with their aliases replaced, the rules have more than {EXPANDED_BYTES_MAX} bytes"));

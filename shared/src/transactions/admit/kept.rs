@@ -43,7 +43,7 @@ fn keeps_return(request: &Request, access: &Access, partition: &Partition, now: 
 }
 
 /// If the access has no role, each of its attributes may be the right that it gives.
-fn has_same_role(request: &Request, access: &Access, partition: &Partition) -> bool {
+pub(super) fn has_same_role(request: &Request, access: &Access, partition: &Partition) -> bool {
     if let Some(Change::Grant(own)) = &request.change {
         return is_same(&access.granted, own);
     }

@@ -4,8 +4,10 @@ use std::collections::BTreeSet;
 
 use serde_json::{Map, Value};
 
+use crate::no_target::NO_TARGET;
 use crate::rules::{Callers, Rule};
 use crate::slips::{Slip, sentences};
+use crate::state::Action;
 
 type Find = fn(&str) -> Option<Slip>;
 
@@ -58,4 +60,29 @@ pub fn evaded_approvals(rules: &[Rule]) -> Vec<String> {
         }
     }
     problems
+}
+
+/// A change with a target does not fit a rule without one. A later rule must not allow that change with fewer approvals.
+pub fn approvals_evaded_by_target(rules: &[Rule]) -> Vec<String> {
+    let mut problems = Vec::new();
+    for (at, rule) in rules.iter().enumerate() {
+        if let Some(later) = rules[at + 1..].iter().find(|later| evades_by_target(rule, later)) {
+            problems.push(format!(
+                "rule {}: a change with --target evades its approval, because the rule {} allows its files for other targets; \
+                 give both the same targets",
+                rule.name, later.name
+            ));
+        }
+    }
+    problems
+}
+
+fn evades_by_target(rule: &Rule, later: &Rule) -> bool {
+    let is_without_target = |rule: &Rule| rule.targets.iter().all(|target| target.as_str() == NO_TARGET);
+    let are_for_changes = rule.actions.contains(&Action::Change) && later.actions.contains(&Action::Change);
+    let shares_callers = later.callers.iter().any(|callers| rule.callers.contains(callers));
+    let shares_files = rule.paths.iter().any(|path| later.has_path(path.as_str()));
+
+    let needs_less = rule.needed() > later.needed();
+    are_for_changes && needs_less && shares_callers && shares_files && is_without_target(rule) && !is_without_target(later)
 }

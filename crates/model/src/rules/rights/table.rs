@@ -59,7 +59,7 @@ rights! {
         ["get", "try_rollback", "plan_promotion", "GET /values", "GET /values/history", "GET /values/rollback"]
         => CallerWithoutRules | CallerOfRule | ApproverOfFile | Reader | Operator,
     ReadAnyValue "read there also the other values, except known secrets" []
-        => CallerWithoutRules | WriterOfFile | ApproverOfFile | Reader | Operator,
+        => WriterOfFile | ApproverOfFile | Reader | Operator,
     ReadJobErrors "read the errors of the job that has failed for a change" []
         => CallerWithoutRules | CallerWithoutApproval | ApproverOfFile | Reader | Operator,
     ReadAccessInFile "read a value that is part of an access" []

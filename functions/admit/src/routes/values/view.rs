@@ -17,8 +17,7 @@ pub(super) struct View<'v> {
 
 impl<'v> View<'v> {
     pub async fn read(store: &Store, sight: &'v Sight<'v>) -> Result<Self, StoreError> {
-        let reads_all = sight.operates() || sight.rule_sets.is_empty();
-        let patterns = if reads_all { AllPatterns::default() } else { AllPatterns::read(store).await? };
+        let patterns = if sight.operates() { AllPatterns::default() } else { AllPatterns::read(store).await? };
         Ok(Self { sight, patterns })
     }
 

@@ -1,21 +1,13 @@
 //! Finds valid rules that do not have the effect that their author expects.
 
-use model::no_target::NO_TARGET;
-use model::rules::{Reach, Rule, Rules, SELF, gitea_warnings, unmet};
+use model::rules::{Reach, Rules, SELF, gitea_warnings, unmet};
 use model::state::Action;
 
 /// `branch` is empty if the places are not known.
 pub fn warnings(rules: &Rules, branch: &[Reach]) -> Vec<String> {
     let mut found = unmet(rules, branch);
     found.extend(rules.mistaken_teams());
-    for (at, rule) in rules.rules.iter().enumerate() {
-        if let Some(later) = rules.rules[at + 1..].iter().find(|later| evades_approval(rule, later)) {
-            found.push(format!(
-                "a change with --target evades the approval of the rule {}, because the rule {} allows its files for other targets; \
-                 give both the same targets",
-                rule.name, later.name
-            ));
-        }
+    for rule in &rules.rules {
         if rule.actions.contains(&Action::Change) && rule.subjects.iter().all(|subject| subject.as_str() == SELF) {
             found.push(format!("the rule {} allows a change only under the caller's own name; add subjects: ['*']", rule.name));
         }
@@ -31,30 +23,18 @@ pub fn warnings(rules: &Rules, branch: &[Reach]) -> Vec<String> {
     found
 }
 
-/// Whether the later rule lets the same callers change the same files at once, if they name a target.
-fn evades_approval(rule: &Rule, later: &Rule) -> bool {
-    let is_without_target = |rule: &Rule| rule.targets.iter().all(|target| target.as_str() == NO_TARGET);
-    let are_for_changes = rule.actions.contains(&Action::Change) && later.actions.contains(&Action::Change);
-    let shares_callers = later.callers.iter().any(|callers| rule.callers.contains(callers));
-    let shares_files = rule.paths.iter().any(|path| later.has_path(path.as_str()));
-
-    let needs_less = rule.needed() > later.needed();
-    are_for_changes && needs_less && shares_callers && shares_files && is_without_target(rule) && !is_without_target(later)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn a_short_rule_with_approvers_before_a_rule_for_all_targets_gets_a_warning() {
-        let count = |more: &str| {
+    fn a_short_rule_with_approvers_before_a_rule_for_all_targets_is_not_valid() {
+        let is_valid = |more: &str| {
             let first = "{name: a, paths: envs/prod/, callers: everyone, approvers: bob}";
-            let rules = Rules::parse(&format!("rules: [{first}, {{name: b, paths: envs/, callers: everyone, {more}}}]")).expect("valid");
-            warnings(&rules, &[]).len()
+            Rules::parse(&format!("rules: [{first}, {{name: b, paths: envs/, callers: everyone, {more}}}]")).is_ok()
         };
         let all_targets = "actions: change, targets: '*', subjects: '*'";
-        assert_eq!([count(""), count(all_targets), count(&format!("{all_targets}, except: envs/prod/"))], [0, 1, 0]);
+        assert_eq!([is_valid(""), is_valid(all_targets), is_valid(&format!("{all_targets}, except: envs/prod/"))], [true, false, true]);
     }
 
     #[test]

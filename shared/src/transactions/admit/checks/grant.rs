@@ -8,6 +8,7 @@ use model::state::AccessStatus;
 
 use super::{Routed, refused, refused_input};
 use crate::transactions::admit::decide::{Admitted, holds_seat};
+use crate::transactions::admit::kept::has_same_role;
 use crate::transactions::admit::stored_state::{Access, Partition, Seats};
 use crate::transactions::admit::{AdmitOutcome, Member};
 
@@ -79,7 +80,7 @@ fn replacing(routed: &Routed<'_, '_>, access: &Access, wanted: GrantChange, part
     if is_same(granted, &wanted) && has_same_end {
         return Err(routed.held());
     }
-    if routed.member.caller.is_some() && is_same(granted, &wanted) && loses_return(request, access) {
+    if routed.member.caller.is_some() && loses_return(request, access) && has_same_role(request, access, partition) {
         return Err(refused(vec![EARLIER_END.into()]));
     }
     let mut grant = replace(&access.granted, wanted).map_err(refused)?;

@@ -123,3 +123,22 @@ async fn no_change_alters_a_role_binding_until_a_rule_allows_it() {
     finish(&journey).await;
     assert_eq!(journey.status_of(&allowed).await, "MERGED");
 }
+
+#[tokio::test]
+async fn a_token_reads_a_tag_but_only_an_operator_reads_another_text() {
+    let journey = Journey::new().await;
+    let api = Api::of(&journey.world);
+    crate::places::push(&journey, &[(crate::values::SHOP, "tag: v1\nNEO4J_AUTH: neo4j/oldFAKE\n")]).await;
+    for (key, value) in [("tag", "v2"), ("NEO4J_AUTH", "neo4j/newFAKE")] {
+        let mut body = change(key, value, false);
+        body["target_key"] = json!("default");
+        assert_eq!(send(&api, &who("operator"), &body).await.status, 201);
+        finish(&journey).await;
+    }
+
+    let address = format!("/values/history?path={}", crate::values::SHOP);
+    for (name, reads_text) in [("portal", false), ("operator", true)] {
+        let history = api.call(&who(name), "GET", &address, None).await.body.to_string();
+        assert_eq!((history.contains("v2"), history.contains("FAKE")), (true, reads_text), "{name}: {history}");
+    }
+}
