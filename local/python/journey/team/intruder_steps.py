@@ -78,7 +78,7 @@ def an_offboarded_owner_can_do_nothing(team: Team) -> None:
     same(mallory.get(f"/proposals/{proposal}")["given"], 1)
     team.operator.muster(f"offboard {DANA} --reason left", says="is locked out, with the account")
     same(mallory.get(f"/proposals/{proposal}")["given"], 0)
-    mallory.is_refused(f"grant {DANA} wiki", "only an operator")
+    mallory.is_refused(f"grant {DANA} wiki", "must run `muster unlock`")
     for changes in ({"prohibit_login": True}, {"email": "gus@example.com"}):
         dana.renewed(NOT_ALLOWED, **changes)
         for line in (f"grant {DANA} wiki --for 1h", f"approve {proposal} --yes", "revoke bob@example.com wiki", "doctor"):

@@ -204,7 +204,7 @@ async fn a_refused_operation_does_not_affect_its_group() {
         }
         assert_chains(&world, 0).await;
     }
-    assert_eq!(world.count("hot_log").await, 3 * 18);
+    assert_eq!(world.count("hot_log").await, 2 * 18);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -177,7 +177,7 @@ async fn operations_on_other_tables_can_be_merged() {
         assert_eq!(paid, (0..10).map(Ok).chain([Err(1); 5]).collect::<Vec<Paid>>(), "{mode:?}");
         bank.rest(Account(1)).await;
     }
-    assert_eq!(world.count("account_log").await, 30);
+    assert_eq!(world.count("account_log").await, 20);
 }
 
 #[tokio::test]

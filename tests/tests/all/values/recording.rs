@@ -40,8 +40,12 @@ async fn get(world: &World, path: &str, query: &str) -> Value {
 }
 
 async fn get_as(world: &World, name: &str, path: &str, query: &str) -> Value {
+    get_by(world, rules::person(name), path, query).await
+}
+
+async fn get_by(world: &World, caller: model::rules::Identity, path: &str, query: &str) -> Value {
     let state = admit::AdmitState { call_limit: deadline::DEADLINE, ..admit::AdmitState::on(world.store()) };
-    let request = lambda_http::http::Request::get(format!("{path}?{query}")).extension(std::sync::Arc::new(rules::person(name)));
+    let request = lambda_http::http::Request::get(format!("{path}?{query}")).extension(std::sync::Arc::new(caller));
     let request = request.body(lambda_http::Body::Empty).expect("a request").with_raw_http_path(path);
     serde_json::from_slice(admit::handle(&state, request).await.expect("an answer").body()).expect("JSON")
 }
@@ -53,7 +57,7 @@ async fn landed(journey: &Journey, request: model::request::Request) -> Operatio
 }
 
 async fn history(journey: &Journey) -> Vec<String> {
-    let page = get(&journey.world, "/values/history", &format!("path={SHOP}")).await;
+    let page = get_by(&journey.world, rules::operator("olga@x.org"), "/values/history", &format!("path={SHOP}")).await;
     let line = |one: &Value| format!("{} {} {}", one["key"], one["old"], one["new"]).replace('"', "");
     page["changes"].as_array().into_iter().flatten().map(line).collect()
 }
@@ -272,9 +276,9 @@ async fn the_pages_of_a_history_fit_together_and_each_key_has_two_current_rows()
     }
     assert_eq!(journey.world.count("value_change WHERE is_outdated = 0").await, 10);
     // Release 0.2.0 has not recorded the commit that set this value.
-    journey.world.sql(r#"UPDATE value_change SET old_value = '["x"]' WHERE key_name = 'b' AND new_value = '["v3"]'"#, ()).await;
+    journey.world.sql(r#"UPDATE value_change SET old_value = '["v9"]' WHERE key_name = 'b' AND new_value = '["v3"]'"#, ()).await;
     let whole = get(&journey.world, "/values/history", &format!("path={SHOP}")).await;
-    assert_eq!(history(&journey).await[..4], ["a v2 v3", "b x v3", "b v2 x", "c v2 v3"]);
+    assert_eq!(history(&journey).await[..4], ["a v2 v3", "b v9 v3", "b v2 v9", "c v2 v3"]);
     for skipped in 0..16 {
         let cursor = if skipped == 0 { String::new() } else { format!("&cursor={skipped}") };
         let page = get(&journey.world, "/values/history", &format!("path={SHOP}&limit=1{cursor}")).await;
