@@ -123,7 +123,12 @@ impl Landed {
     /// Removes what a wide audience may not read. The place of an item has its value, so no rollback can name that item any more.
     pub fn keep_only_harmless(&mut self, patterns: &Patterns) {
         self.old = self.old.read_by(Audience::Wide, &self.path, self.place.as_ref(), patterns);
-        self.new = self.new.read_by(Audience::Wide, &self.path, self.place.as_ref(), patterns);
+        let new = self.new.read_by(Audience::Wide, &self.path, self.place.as_ref(), patterns);
+        // A rollback takes a hidden value from its commit. But a forgotten name must not return.
+        if self.old == Kept::Unknown && new != self.new {
+            self.old_sha = None;
+        }
+        self.new = new;
 
         let key = stored::key(&self.key, &self.path, patterns);
         if key != self.key {
