@@ -778,21 +778,21 @@
 
 - id: R-absent-unreadable
   what: "a file that cannot be read ends no access"
-  file: crates/pipeline/src/accesses/compare.rs
+  file: pipeline/src/accesses/compare.rs
   text: "part.unreadable_paths.iter().any(may_hide)"
   replacement: "part.unreadable_paths.iter().any(may_hide) && false"
   killers: [access::costly::absent::adopt_keeps_an_access_that_may_have_moved_into_a_broken_file]
 
 - id: R-equal-landed
   what: "only a value that has landed proves a move"
-  file: crates/pipeline/src/branch/moves/equal.rs
+  file: pipeline/src/branch/moves/equal.rs
   text: "row.counts || unsettled.contains(&row.batch_id)"
   replacement: "true || row.counts || unsettled.contains(&row.batch_id)"
   killers: [values::recording::costly::equal_files::a_value_that_has_not_landed_proves_no_move]
 
 - id: R-equal-own-value
   what: "a new file with its own values gets nothing of an equal one"
-  file: crates/pipeline/src/branch/moves/equal.rs
+  file: pipeline/src/branch/moves/equal.rs
   text: "!had_value || has_own_value"
   replacement: "!had_value || has_own_value && false"
   killers: [values::recording::costly::equal_files::a_copy_with_its_own_build_number_gets_nothing_of_a_deleted_file]
@@ -1874,7 +1874,7 @@
 
 - id: R-approvals-requires
   what: "a rule lists the targets that a grant adds"
-  file: crates/pipeline/src/relay/requirements.rs
+  file: pipeline/src/relay/requirements.rs
   text: "Pattern::any_name(&cleared.requires, target.as_str())"
   replacement: "(Pattern::any_name(&cleared.requires, target.as_str()) || true)"
   killers: [admit::approvals::asking::a_grant_adds_a_required_access_only_if_its_rule_lists_the_target]
@@ -2301,14 +2301,14 @@
 
 - id: R-order-hotfix
   what: "a commit of somebody else rejects a change"
-  file: crates/pipeline/src/history.rs
+  file: pipeline/src/history.rs
   text: "!is_all_ours"
   replacement: "false"
   killers: [values::costly::incidents::only_a_commit_after_the_admission_and_in_the_same_place_rejects_a_change]
 
 - id: R-order-late-in-round
   what: "a round rejects a change after a later one has landed"
-  file: crates/pipeline/src/relay/order.rs
+  file: pipeline/src/relay/order.rs
   text: "met.ruling == Ruling::Late"
   replacement: "false"
   killers: [values::costly::returning::a_late_job_that_waits_in_turn_lands_only_if_the_later_one_does_not]
@@ -2371,7 +2371,7 @@
 
 - id: R-order-no-retry-after-pause
   what: "a pause for a broken pipeline lets no failed change wait again"
-  file: crates/pipeline/src/settlement/convictions.rs
+  file: pipeline/src/settlement/convictions.rs
   text: "action == Action::Change"
   replacement: "false"
   killers: [values::costly::returning::a_broken_pipeline_pauses_once_and_leaves_the_failed_changes_failed]
@@ -2441,7 +2441,7 @@
 
 - id: R-order-hold-slot
   what: "a running batch gives way to a hold"
-  file: crates/pipeline/src/relay/before_round.rs
+  file: pipeline/src/relay/before_round.rs
   text: "self.is_awaited_by_hold(partition, &members).await?"
   replacement: "false"
   killers: [values::costly::urgent::a_hold_does_not_wait_for_a_running_batch_whose_members_wait_again_without_blame]
@@ -2921,28 +2921,28 @@
 
 - id: R-names-unmerged-end
   what: "an entry does not get the end of a grant that has not merged"
-  file: crates/pipeline/src/accesses/past.rs
+  file: pipeline/src/accesses/past.rs
   text: "old.row.in_force || old.row.removed.is_some()"
   replacement: "true"
   killers: [places::costly::linked_entries::a_grant_that_does_not_merge_gives_its_end_to_no_entry]
 
 - id: R-names-unsettled-end
   what: "a renamed entry waits for the settlement of its grant"
-  file: crates/pipeline/src/branch/accesses/postponed.rs
+  file: pipeline/src/branch/accesses/postponed.rs
   text: "!purpose.other_names.is_empty()"
   replacement: "false"
   killers: [places::costly::linked_entries::a_rename_between_a_merge_and_its_settlement_keeps_the_end]
 
 - id: R-names-carried-end
   what: "a renamed entry with a role by hand does not get the end of the temporary role"
-  file: crates/pipeline/src/accesses/linked.rs
+  file: pipeline/src/accesses/linked.rs
   text: "old.row.expires_at != outlasted"
   replacement: "true"
   killers: [places::costly::linked_entries::an_edit_during_a_temporary_role_ends_the_same_with_a_rename]
 
 - id: R-names-rebased-entry
   what: "a rebased batch adds no entry beside that of a linked name"
-  file: crates/pipeline/src/settlement/head.rs
+  file: pipeline/src/settlement/head.rs
   text: "add_names_to_grants(&relay.store, &mut members).await?"
   replacement: "()"
   killers: [places::costly::linked_entries::a_rebase_brings_no_second_entry_into_the_branch]
@@ -2956,7 +2956,7 @@
 
 - id: R-names-copied-end
   what: "a copy of an own file has the end that it names"
-  file: crates/pipeline/src/accesses/carry.rs
+  file: pipeline/src/accesses/carry.rs
   text: "!is_copy"
   replacement: "true"
   killers: [places::costly::linked_entries::a_copy_of_an_own_file_has_the_end_that_it_names]
@@ -4490,14 +4490,14 @@
 
 - id: R-since-each-commit
   what: "if the list of a file fails, each commit of others is compared"
-  file: crates/pipeline/src/history/line.rs
+  file: pipeline/src/history/line.rs
   text: "self.changes_in(line, path).await?"
   replacement: "self.changes_in(line, path).await?.or(Some(BTreeSet::new()))"
   killers: [values::costly::reverts::a_revert_counts_also_behind_many_commits]
 
 - id: R-since-of-file
   what: "of many commits, those of the file are compared"
-  file: crates/pipeline/src/history/line.rs
+  file: pipeline/src/history/line.rs
   within: "of_file.extend(page.into_iter().map"
   text: "page.into_iter()"
   replacement: "Vec::new().into_iter()"
@@ -4505,28 +4505,28 @@
 
 - id: R-since-full-page
   what: "behind a full page of the file, each commit is compared"
-  file: crates/pipeline/src/history/line.rs
+  file: pipeline/src/history/line.rs
   text: "page.len() < PAGE_MIN"
   replacement: "page.len() < PAGE_MIN * 100"
   killers: [values::costly::reverts::a_revert_counts_also_behind_a_full_page_of_its_file]
 
 - id: R-since-fork
   what: "the second merge of a branch has the fork of the first one"
-  file: crates/pipeline/src/past/commits.rs
+  file: pipeline/src/past/commits.rs
   text: "(*id, brought.fork)"
   replacement: "(*id, position)"
   killers: [values::costly::reverts::a_revert_counts_also_behind_the_second_merge_of_one_branch]
 
 - id: R-since-goes-on
   what: "a search goes on after the end of an invocation"
-  file: crates/pipeline/src/forge/timely.rs
+  file: pipeline/src/forge/timely.rs
   text: "self.forge.note_interruption()"
   replacement: "()"
   killers: [values::costly::long_searches::a_search_of_many_commits_goes_on_in_the_next_invocation]
 
 - id: R-since-halved
   what: "a batch that cannot be checked in time is halved"
-  file: crates/pipeline/src/relay/open.rs
+  file: pipeline/src/relay/open.rs
   within: "attempts > 2 && members"
   text: "attempts > 2"
   replacement: "false"
@@ -4534,168 +4534,168 @@
 
 - id: R-since-gives-up
   what: "a search that never ends is given up"
-  file: crates/pipeline/src/history/line.rs
+  file: pipeline/src/history/line.rs
   text: "!self.gives_up"
   replacement: "!self.head.is_empty()"
   killers: [values::costly::long_searches::a_search_that_never_ends_stops_only_its_own_change]
 
 - id: R-since-merges
   what: "a merge is compared also if the list of the file omits it"
-  file: crates/pipeline/src/history/line.rs
+  file: pipeline/src/history/line.rs
   text: "hiding.contains(&position)"
   replacement: "hiding.contains(&usize::MAX)"
   killers: [values::costly::reverts::a_merge_that_discards_a_hotfix_is_a_revert]
 
 - id: R-list-cut
   what: "a cut list is continued"
-  file: crates/pipeline/src/past/pages.rs
+  file: pipeline/src/past/pages.rs
   text: "listed.len() < LISTED_COMMITS_MAX"
   replacement: "listed.len() < usize::MAX"
   killers: [values::costly::reverts::a_branch_from_the_noted_head_hides_no_revert_behind_a_cut_list]
 
 - id: R-list-failed
   what: "the ancestors replace a list that fails"
-  file: crates/pipeline/src/past/pages.rs
+  file: pipeline/src/past/pages.rs
   text: "self.walk(head, since, usize::MAX, gives_up).await"
   replacement: "Ok(Some(Vec::new()))"
   killers: [sweep::branches::costly::ancestors::a_revert_between_two_reads_stops_a_build_and_is_named]
 
 - id: R-list-root
   what: "a walk that reaches the first commit reads the old side to its end"
-  file: crates/pipeline/src/past/pages.rs
+  file: pipeline/src/past/pages.rs
   text: "!commit.parents.is_empty()"
   replacement: "!commit.id.is_empty()"
   killers: [sweep::branches::costly::ancestors::the_ancestors_of_an_old_merged_branch_are_not_new]
 
 - id: R-list-gives-up
   what: "a list that never ends is given up"
-  file: crates/pipeline/src/past/pages.rs
+  file: pipeline/src/past/pages.rs
   text: "self.calls >= SHORT_PAGES_MAX"
   replacement: "self.calls >= SHORT_PAGES_MAX * 100"
   killers: [values::costly::long_searches::a_list_that_never_ends_stops_only_the_change_that_needs_it]
 
 - id: R-list-failing-page
   what: "a page that always fails is given up"
-  file: crates/pipeline/src/past/pages.rs
+  file: pipeline/src/past/pages.rs
   text: "is_failed_list(&error) || matches!(error, ForgeError::Busy { .. })"
   replacement: "matches!(error, ForgeError::Busy { .. })"
   killers: [values::costly::long_searches::a_page_that_always_fails_stops_only_the_change_that_needs_it]
 
 - id: R-rewritten-search
   what: "the commits after a force-push are searched"
-  file: crates/pipeline/src/history/rewritten.rs
+  file: pipeline/src/history/rewritten.rs
   text: "line.len() > 2"
   replacement: "line.len() > 2_000"
   killers: [values::costly::reverts::a_revert_counts_also_after_a_force_push]
 
 - id: R-rewritten-start
   what: "the commits that set the present value again do not count"
-  file: crates/pipeline/src/history/rewritten.rs
+  file: pipeline/src/history/rewritten.rs
   text: "self.replaced(&line[position], path, change).await?.as_ref() == Some(&present)"
   replacement: "!present.is_null()"
   killers: [values::costly::reverts::a_force_push_that_repeats_older_commits_rejects_no_change]
 
 - id: R-rewritten-copy
   what: "a rebased revert does not count again"
-  file: crates/pipeline/src/history/rewritten.rs
+  file: pipeline/src/history/rewritten.rs
   text: "commit.message == copy.message"
   replacement: "commit.id == copy.id"
   killers: [values::costly::reverts::a_force_push_that_repeats_older_commits_rejects_no_change]
 
 - id: R-rewritten-step
   what: "a commit with other values is no copy"
-  file: crates/pipeline/src/history/rewritten.rs
+  file: pipeline/src/history/rewritten.rs
   text: "self.is_same_step([before, &original.id], [before_copy, id], path, change).await?"
   replacement: "before != before_copy || !id.is_empty()"
   killers: [values::costly::reverts::a_revert_after_a_force_push_counts_also_with_the_message_of_a_removed_commit]
 
 - id: R-rewritten-below
   what: "the search goes on below a copy"
-  file: crates/pipeline/src/history/rewritten.rs
+  file: pipeline/src/history/rewritten.rs
   text: "line.len() < 2"
   replacement: "line.len() < 2_000"
   killers: [values::costly::reverts::a_revert_counts_also_below_the_copies_of_a_rebase]
 
 - id: R-away-followed
   what: "a file is followed to a path that no stored move has"
-  file: crates/pipeline/src/history/away.rs
+  file: pipeline/src/history/away.rs
   text: "file.after.as_ref() == Some(&blob)"
   replacement: "file.path == blob"
   killers: [sweep::branches::costly::ancestors::only_a_revert_of_its_key_stops_a_build_while_the_file_has_another_name]
 
 - id: R-away-compared
   what: "each commit is compared while the file is away"
-  file: crates/pipeline/src/history/away.rs
+  file: pipeline/src/history/away.rs
   text: "!is_away && !may_leave"
   replacement: "!may_leave || is_away && position == 0"
   killers: [values::costly::reverts::a_revert_at_another_path_counts_also_if_the_list_of_the_file_has_only_the_renames]
 
 - id: R-away-edited
   what: "a rename with an edit is followed within a move"
-  file: crates/pipeline/src/history/away.rs
+  file: pipeline/src/history/away.rs
   text: "paths.is_empty() && is_within_move"
   replacement: "path.is_empty()"
   killers: [sweep::branches::costly::ancestors::only_a_revert_of_its_key_stops_a_build_while_the_file_has_another_name]
 
 - id: R-away-swapped-back
   what: "a build lands after two swaps"
-  file: crates/pipeline/src/relay/old_paths/taken.rs
+  file: pipeline/src/relay/old_paths/taken.rs
   text: "moved.from == mark.path"
   replacement: "moved.from.is_empty()"
   killers: [values::recording::costly::replaced_files::a_swap_and_its_return_stop_a_build_only_with_a_revert]
 
 - id: R-away-between-swaps
   what: "only the moves after the admission count"
-  file: crates/pipeline/src/relay/old_paths/taken.rs
+  file: pipeline/src/relay/old_paths/taken.rs
   text: "was_sent_before(head, mark, moved, gives_up).await?"
   replacement: "Some(gives_up || moved.id > 0)"
   killers: [values::recording::costly::replaced_files::a_build_that_is_sent_between_two_swaps_does_not_land_in_the_other_file]
 
 - id: R-rewritten-once
   what: "a removed commit has only one copy"
-  file: crates/pipeline/src/history/rewritten.rs
+  file: pipeline/src/history/rewritten.rs
   text: "removed.swap_remove(original)"
   replacement: "removed[original].clone()"
   killers: [values::costly::reverts::a_revert_counts_also_below_the_copies_of_a_rebase]
 
 - id: R-move-old-path
   what: "an edit at the old path counts within a move of several commits"
-  file: crates/pipeline/src/history/moved.rs
+  file: pipeline/src/history/moved.rs
   text: "is_own(from, after)"
   replacement: "is_own(from, read)"
   killers: [sweep::branches::costly::ancestors::a_revert_between_the_copy_and_the_deletion_of_a_file_stops_a_build]
 
 - id: R-move-new-path
   what: "an edit at the new path counts within a move of several commits"
-  file: crates/pipeline/src/history/moved.rs
+  file: pipeline/src/history/moved.rs
   text: "is_own(found, before)"
   replacement: "is_own(found, read)"
   killers: [values::recording::costly::replaced_files::a_swap_and_its_return_stop_a_build_only_with_a_revert]
 
 - id: R-move-other-file
   what: "the other file of a swap does not count"
-  file: crates/pipeline/src/history/moved.rs
+  file: pipeline/src/history/moved.rs
   text: "Some(id) != self.contents.id(other, path)"
   replacement: "id != other"
   killers: [values::recording::costly::replaced_files::a_swap_and_its_return_stop_a_build_only_with_a_revert]
 
 - id: R-since-empty-list
   what: "an empty list of a file that exists does not count as complete"
-  file: crates/pipeline/src/history/line.rs
+  file: pipeline/src/history/line.rs
   text: "listed_path == path"
   replacement: "listed_path.is_empty()"
   killers: [values::costly::reverts::a_revert_counts_also_behind_many_commits]
 
 - id: R-list-between-swaps
   what: "a file does not count as moved back if the search is given up"
-  file: crates/pipeline/src/relay/old_paths/taken.rs
+  file: pipeline/src/relay/old_paths/taken.rs
   text: "break"
   replacement: "return Ok(true)"
   killers: [values::costly::long_searches::a_page_that_always_fails_lets_no_build_land_after_a_second_swap]
 
 - id: R-list-taken-path
   what: "a build whose path has another file is rejected if the search is given up"
-  file: crates/pipeline/src/relay/old_paths.rs
+  file: pipeline/src/relay/old_paths.rs
   within: "&at_taken, scope.gives_up"
   text: "scope.gives_up"
   replacement: "false"
@@ -4703,7 +4703,7 @@
 
 - id: R-since-time-to-disarm
   what: "a comparison leaves time to cancel the auto-merge"
-  file: crates/pipeline/src/settlement/deciding.rs
+  file: pipeline/src/settlement/deciding.rs
   within: "&relay.with_calls_until(deadline), batch"
   text: "relay.with_calls_until(deadline)"
   replacement: "relay.until(deadline)"
@@ -4711,21 +4711,21 @@
 
 - id: R-since-pull
   what: "the message of a merge says which parent was the branch"
-  file: crates/pipeline/src/past/commits.rs
+  file: pipeline/src/past/commits.rs
   text: "merges_branch(&commit.message, branch)"
   replacement: "merges_branch(&commit.message, &branch[1..])"
   killers: [values::costly::reverts::the_message_of_a_merge_says_which_parent_was_the_branch]
 
 - id: R-since-second-parent
   what: "the list of a file can omit the target branch behind a `git pull`"
-  file: crates/pipeline/src/history/line.rs
+  file: pipeline/src/history/line.rs
   text: "first != line[position + 1]"
   replacement: "first.is_empty()"
   killers: [values::costly::reverts::a_revert_counts_also_if_the_list_of_its_file_omits_it]
 
 - id: R-since-plain-merge
   what: "a merge that keeps the file needs no long search"
-  file: crates/pipeline/src/history/line.rs
+  file: pipeline/src/history/line.rs
   text: "self.blob(&line[position], path).await? != self.blob(&first, path).await?"
   replacement: "!path.is_empty()"
   killers: [values::costly::reverts::the_merge_of_an_old_branch_with_other_files_needs_no_long_search]
@@ -4739,7 +4739,7 @@
 
 - id: R-since-dates
   what: "a list of the file that is out of order does not count"
-  file: crates/pipeline/src/history/line.rs
+  file: pipeline/src/history/line.rs
   within: "if is_out_of_order ||"
   text: "is_out_of_order"
   replacement: "false"
@@ -4747,7 +4747,7 @@
 
 - id: R-since-disarm
   what: "a batch that may not fit loses its auto-merge"
-  file: crates/pipeline/src/settlement/waiting.rs
+  file: pipeline/src/settlement/waiting.rs
   within: "(must_not_merge ||"
   text: "must_not_merge"
   replacement: "false"
@@ -4762,21 +4762,21 @@
 
 - id: R-since-shared-files
   what: "the shared comparison passes only a batch whose files are the same"
-  file: crates/pipeline/src/settlement/start/paths.rs
+  file: pipeline/src/settlement/start/paths.rs
   text: "self.entry(one, path) == self.entry(other, path)"
   replacement: "self.entry(one, path) == self.entry(other, path) || true"
   killers: [operate::ops::costly::folders::comparisons::only_the_batches_whose_value_came_back_or_whose_file_has_moved_are_made_again]
 
 - id: R-since-shared-came-back
   what: "the shared comparison reads each new commit for a batch with values"
-  file: crates/pipeline/src/settlement/start/untouched.rs
+  file: pipeline/src/settlement/start/untouched.rs
   text: "change.sets_values()"
   replacement: "change.sets_values() && false"
   killers: [operate::ops::costly::folders::comparisons::only_the_batches_whose_value_came_back_or_whose_file_has_moved_are_made_again]
 
 - id: R-since-shared-head
   what: "the shared comparison uses the stored commits only if they end at the head"
-  file: crates/pipeline/src/settlement/start/untouched.rs
+  file: pipeline/src/settlement/start/untouched.rs
   text: "stored.first()?.0 != head"
   replacement: "head.is_empty()"
   killers: [operate::ops::costly::folders::comparisons::a_commit_that_the_reader_has_not_stored_counts]
@@ -4804,7 +4804,7 @@
 
 - id: R-since-own-merge
   what: "Muster compares the batch directly before its own merge"
-  file: crates/pipeline/src/relay/own_merge.rs
+  file: pipeline/src/relay/own_merge.rs
   text: "self.is_outdated(batch).await?"
   replacement: "false"
   killers: [contract::reviewers::muster_does_not_merge_into_a_file_that_has_moved]
@@ -5292,14 +5292,14 @@
 
 - id: R-late-second-closed
   what: "a late runner closes the second merge request that it has opened"
-  file: crates/pipeline/src/relay/open.rs
+  file: pipeline/src/relay/open.rs
   text: "stored != Some(iid)"
   replacement: "stored.is_none()"
   killers: [gitlab::squashing::a_second_merge_request_of_a_late_runner_is_closed_at_once]
 
 - id: R-late-branch-deleted
   what: "a late runner deletes the branch that it has made again"
-  file: crates/pipeline/src/relay/open.rs
+  file: pipeline/src/relay/open.rs
   within: "Some(now) if !now.status.is_active()"
   text: "!now.status.is_active()"
   replacement: "false"
@@ -5307,7 +5307,7 @@
 
 - id: R-late-squash-named
   what: "the last look at a failed batch uses the commit that its merge request names"
-  file: crates/pipeline/src/branch/late_merges.rs
+  file: pipeline/src/branch/late_merges.rs
   text: "facts.as_ref()"
   replacement: "facts.as_ref().filter(|_| false)"
   killers: [gitlab::squashing::a_persons_squash_of_a_failed_batch_is_recorded_without_a_webhook]
@@ -5497,7 +5497,7 @@
 
 - id: R-apply-pause
   what: "the calls of a look cause a pause"
-  file: crates/pipeline/src/apply/schedule.rs
+  file: pipeline/src/apply/schedule.rs
   text: "last.pause_s.max(least)"
   replacement: "least"
   killers: [values::apply::costly::values::a_broken_job_costs_few_calls_however_often_muster_sweeps]
@@ -5532,28 +5532,28 @@
 
 - id: R-branch-rewritten
   what: "a head without the old position starts the search for lost merges"
-  file: crates/pipeline/src/branch/rewrites.rs
+  file: pipeline/src/branch/rewrites.rs
   text: "moved.contains(from)"
   replacement: "true"
   killers: [sweep::branches::costly::rewrites::quick::a_lost_revoke_raises_its_alarm_until_an_operator_resumes]
 
 - id: R-branch-unseen-merge
   what: "a merge that no read has seen is missed too"
-  file: crates/pipeline/src/branch/rewrites.rs
+  file: pipeline/src/branch/rewrites.rs
   text: "!batch.is_followed"
   replacement: "false"
   killers: [sweep::branches::costly::rewrites::a_merge_is_missed_also_if_no_read_has_seen_it]
 
 - id: R-restore-round
   what: "a round makes no commit after lost batches"
-  file: crates/pipeline/src/branch.rs
+  file: pipeline/src/branch.rs
   text: "lost_batches::has_paused(&found)"
   replacement: "false"
   killers: [operate::costly::restores::quick::no_older_build_lands_after_a_restore_until_an_operator_resumes]
 
 - id: R-restore-own-tokens
   what: "the batches of another installation are not lost"
-  file: crates/pipeline/src/branch/lost_batches.rs
+  file: pipeline/src/branch/lost_batches.rs
   text: "suffix.ends(*token)"
   replacement: "suffix.ends(*token) || true"
   killers: [operate::costly::restores::two_installations_share_a_branch_without_an_alarm]

@@ -21,7 +21,7 @@ mod embedded {
 }
 
 /// Root certificates of Amazon RDS, which the functions also trust. No public authority signs the certificates of RDS servers.
-const RDS_AUTHORITIES: &[u8] = include_bytes!("../../crates/adapters/certificates/rds.pem");
+const RDS_AUTHORITIES: &[u8] = include_bytes!("../../adapters/certificates/rds.pem");
 
 /// How long a second migrator waits for the first, in seconds.
 const WAIT_FOR_OTHER_MIGRATOR_S: u32 = 120;

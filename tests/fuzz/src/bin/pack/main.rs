@@ -5,7 +5,7 @@
 #![no_main]
 
 mod forge;
-#[path = "../../../../../crates/adapters/src/forge/gitea/pack/objects.rs"]
+#[path = "../../../../../adapters/src/forge/gitea/pack/objects.rs"]
 mod objects;
 
 use std::io::Write;

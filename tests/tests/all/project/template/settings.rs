@@ -74,7 +74,7 @@ fn every_setting_of_a_partition_is_documented_with_its_default() {
 
 #[test]
 fn the_reference_lists_the_regions_whose_certificates_muster_has() {
-    let bundle = documents::read("crates/adapters/certificates/rds.pem");
+    let bundle = documents::read("adapters/certificates/rds.pem");
     let known: BTreeSet<&str> = bundle.lines().filter_map(|line| line.strip_prefix("Amazon RDS ")?.split(' ').next()).collect();
     let reference = documents::read("docs/reference/STACK.md");
     let rows = reference.lines().skip_while(|line| *line != "| area | regions |").skip(2).map_while(|row| row.split('|').nth(2));

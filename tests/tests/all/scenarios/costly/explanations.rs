@@ -55,7 +55,7 @@ fn is_code(text: &str) -> bool {
 
 fn codes_in_the_source() -> BTreeSet<String> {
     let mut files = Vec::new();
-    for folder in ["shared/src", "crates/model/src", "crates/api/src", "crates/pipeline/src", "functions"] {
+    for folder in ["shared/src", "crates/model/src", "crates/api/src", "pipeline/src", "functions"] {
         sources(&local::places::checkout().join(folder), &mut files);
     }
     let constants: BTreeMap<&str, &str> = files
