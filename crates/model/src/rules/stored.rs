@@ -29,7 +29,7 @@ pub struct RuleSet {
     pub problem: Option<String>,
     pub version: u64,
     /// As `NoteTargets` stores them.
-    targets: Option<String>,
+    pub(super) targets: Option<String>,
     pub targets_source: Option<String>,
 }
 
