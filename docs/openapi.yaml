@@ -1826,7 +1826,7 @@ components:
           type: [integer, string]
           minimum: 0
         in_text:
-          description: Muster sets it if `at` has a step into a text, so that an older version refuses the edit. A caller need not send it.
+          description: Muster sets it if `at` has a step into a text. A caller need not send it.
           type: boolean
         create:
           description: Creates a missing file, list or parent.

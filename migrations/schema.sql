@@ -1,7 +1,7 @@
 -- The tables of Muster, as all migrations together make them. A test compares this file with a migrated database.
 -- It is no migration, so do not create a database from it: run `muster migrate`.
 --
--- Newest migration: 66
+-- Newest migration: 67
 --
 --   1. The core: requests, batches and accesses
 --   2. Around the core: partitions, targets, contents and effects
@@ -10,7 +10,7 @@
 --   5. Values, and the checks that apply them
 --   6. The reader of a branch
 --   7. Popular rows and statistics
---   8. Tables that only older releases have filled
+--   8. Tables that the next release drops
 --   9. Views
 --
 -- ARCHITECTURE.md draws the core, and explains the words and the invariants I1 to I13.
@@ -20,8 +20,11 @@
 -- There are no foreign keys, because their checks would lock the gate or a popular row. The audit finds orphaned rows instead.
 -- No CHECK has a backslash, because its meaning would depend on the sql_mode of a session.
 --
--- Two things are not here: refinery_schema_history, which lists the applied migrations, and the optional fence (src/fence.rs).
--- The fence changes the defaults of `cleared` and `passes_fence`, and adds the CHECK ck_request_cleared.
+-- refinery_schema_history, which lists the applied migrations, is not here.
+--
+-- `muster migrate --fence` of 0.7.0 has changed some databases, so that they refuse a row without 1 in `cleared` and `passes_fence`. It
+-- can do that again after a return to 0.7.0. So each INSERT still writes these columns, although nothing reads them. The next release
+-- restores their defaults, drops the CHECK ck_request_cleared where it exists, and stops writing them.
 --
 -- `doctor` reads this file. Begin each column, key and CHECK on its own line after two spaces, and indent its further lines more.
 
@@ -62,7 +65,7 @@ CREATE TABLE merge_batch (
   merge_attempt_at  DATETIME(6) NULL,
   named_requests    TEXT COLLATE ascii_bin NULL,                -- JSON: the members whose files the errors name. NULL: all or none
   failed_job        TEXT COLLATE utf8mb4_bin NULL,              -- JSON: name, url and lines. Only for a single member
-  passes_fence      TINYINT NOT NULL DEFAULT 0,                 -- for the fence
+  passes_fence      TINYINT NOT NULL DEFAULT 0,                 -- written as 1; see the top
   wait_note         TEXT COLLATE utf8mb4_bin NULL,              -- the reviewers or checks that it waits for
   look_digest       VARCHAR(64) COLLATE ascii_bin NULL,         -- hash of its merge request before the last full look
   looked_at         DATETIME(6) NULL,                           -- when a sweep made that look
@@ -112,10 +115,10 @@ CREATE TABLE merge_batch_request (
   requested_by     VARCHAR(255) COLLATE ascii_bin NULL,        -- NULL: an older release has admitted it
   turn             BIGINT UNSIGNED NOT NULL DEFAULT 0,         -- one more than the last that its caller has waiting
   admitted_at      DATETIME(6) NULL,                           -- created_at of a change; NULL for a grant or a revoke
-  cleared          TINYINT NOT NULL DEFAULT 1,                 -- for the fence
+  cleared          TINYINT NOT NULL DEFAULT 1,                 -- written as 1; see the top
   lone_failures    INT UNSIGNED NOT NULL DEFAULT 0,            -- batches in which it failed alone, and that did not make it FAILED
   failed_on_red    TINYINT NOT NULL DEFAULT 0,                 -- 1: it failed while the target branch was red
-  passes_fence     TINYINT NOT NULL DEFAULT 0,                 -- for the fence
+  passes_fence     TINYINT NOT NULL DEFAULT 0,                 -- written as 1; see the top
   unread_work_id   BIGINT UNSIGNED NULL,                       -- no round takes the request while this row of unread_work exists
   unfinished_fails TINYINT NOT NULL DEFAULT 0,                 -- 1: each further pipeline that does not finish counts as failed
 
@@ -534,7 +537,7 @@ CREATE TABLE proposal (
   created_at       DATETIME(6) NOT NULL DEFAULT CURRENT_TIMESTAMP(6),
   ended_at         DATETIME(6) NULL,
   version          BIGINT UNSIGNED NOT NULL DEFAULT 1,
-  passes_fence     TINYINT NOT NULL DEFAULT 0,                 -- for the fence
+  passes_fence     TINYINT NOT NULL DEFAULT 0,                 -- written as 1; see the top
 
   PRIMARY KEY (proposal_id),
   -- I4: a request that is sent again makes no second proposal.
@@ -569,7 +572,7 @@ CREATE TABLE decision (
   principal           VARCHAR(255) COLLATE utf8mb4_bin NULL,      -- the account that decided
   requester_principal VARCHAR(255) COLLATE utf8mb4_bin NULL,
   subject_principal   VARCHAR(255) COLLATE utf8mb4_bin NULL,      -- NULL: the subject has no account
-  passes_fence        TINYINT NOT NULL DEFAULT 0,                 -- for the fence
+  passes_fence        TINYINT NOT NULL DEFAULT 0,                 -- written as 1; see the top
   member_of           MEDIUMTEXT COLLATE utf8mb4_bin NULL,        -- the keys of the groups in the token, with commas between them
 
   -- A person counts once.
@@ -995,8 +998,10 @@ CREATE TABLE tally_position (
 ) ENGINE = InnoDB;
 
 -- =================================================================================================
--- 8. Tables that only older releases have filled
+-- 8. Tables that the next release drops
 -- =================================================================================================
+
+-- Nothing uses these tables, but 0.7.0 needs them. Drop them with their rights in grants.sql, and take hot_intent out of the view below.
 
 -- The order of the changes of a subject and a target. place_mark has that job now.
 CREATE TABLE change_pair (
@@ -1042,7 +1047,7 @@ CREATE TABLE hot_permit (
 -- 9. Views
 -- =================================================================================================
 
--- What the action `status` shows of each popular row.
+-- The popular rows, for a person who reads the database.
 CREATE SQL SECURITY INVOKER VIEW hot_row_stats AS
 SELECT row_key, groups_merged, operations, operations / GREATEST(groups_merged, 1) AS group_mean, group_last, group_max, intents, wait_us,
   (SELECT COUNT(*) FROM hot_intent WHERE hot_intent.row_key = hot_row.row_key) AS waiting,
