@@ -1118,7 +1118,7 @@ Resources:
       ServiceToken: !GetAtt MigrateFunction.Arn
       ServiceTimeout: 960
       # The newest migration, and the start of the SHA-256 of docs/sql/grants.sql. A test compares both with the files.
-      Schema: 67
+      Schema: 71
       Grants: "dcdb5893a381"
       Address: !Sub mysql://${DatabaseHost}:${DatabasePort}/${DatabaseName}
       SecretsReadAt: !Ref SecretsReadAt
@@ -2375,7 +2375,8 @@ Resources:
       EvaluationPeriods: 3
       DatapointsToAlarm: 1
       Threshold: 1
-  # The metric EventsLate needs a function that runs. This alarm rings if notify or program takes no message from its queue.
+  # The metric EventsLate needs a function that runs. This alarm rings if notify or program takes no message from its queue, or crashes.
+  # SQS leaves a message out of the age from its third receipt on, which comes after 600 s. So the threshold is well below that.
   EventsDelayedAlarm:
     Type: AWS::CloudWatch::Alarm
     Condition: NotLocal
@@ -2400,7 +2401,7 @@ Resources:
           MetricStat: { <<: *oldest, Metric: { <<: *age, Dimensions: [{ Name: QueueName, Value: !GetAtt ProgramQueue.QueueName }] } }
       EvaluationPeriods: 5
       DatapointsToAlarm: 1
-      Threshold: 600
+      Threshold: 450
   EventsDeadLettersAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:

@@ -1792,7 +1792,7 @@ components:
             selects the list item that has its pairs; `{"vm.name": "a"}` means a nested key, unless an item has this key with its dot.
             The step `|yaml` enters the YAML document inside a text value, which Muster can change only in a block text (`|`).
             In a change, a last step `|tag`, `|name` or `|ref` is that part of an image or an address, and `{"^": "git/base"}`
-            selects the list item with this prefix.
+            selects the list item with this prefix. It has at most 100 steps.
           type: array
           items:
             anyOf: [{ type: string }, { type: object, additionalProperties: true }]
@@ -2431,6 +2431,9 @@ components:
             keeps_hold:
               description: The request is FAILED, and its hold is still in force. Otherwise omitted.
               type: boolean
+            ends_hold:
+              description: Only in the answer to a withdrawal. The request had a hold in force, which ends with it. Otherwise omitted.
+              type: boolean
             changes_access:
               description: True for a grant that changes an existing access. Otherwise omitted.
               type: boolean
@@ -2699,6 +2702,13 @@ components:
                 properties:
                   count: { type: integer, description: "One for each batch, also if its jobs ran again." }
                   since: { $ref: "#/components/schemas/Time" }
+              smaller_batches:
+                description: A large commit was too slow, so batches take fewer requests. `resume` ends that earlier. Otherwise omitted.
+                type: object
+                required: [max_requests, until]
+                properties:
+                  max_requests: { type: integer }
+                  until: { $ref: "#/components/schemas/Time" }
               frozen:
                 description: The freeze that is in force, during which rounds claim only revokes, returns to an earlier role and the holds of an incident. Otherwise omitted.
                 type: object
@@ -2776,7 +2786,7 @@ components:
         type: { type: string, format: uri-reference, pattern: "^/problems/" }
         unknown_subject: { $ref: "#/components/schemas/UnknownSubject" }
         unknown_target: { $ref: "#/components/schemas/TargetIsUnknown" }
-        duplicate: { type: boolean, description: "True if this is the stored refusal of a batch item's key. The access may have changed since." }
+        duplicate: { type: boolean, description: "True if this is the stored refusal of this idempotency key. The state may have changed since." }
         title: { type: string }
         status: { type: integer }
         detail: { type: string }
@@ -2924,13 +2934,10 @@ components:
             bytes: { type: integer }
             bytes_max: { enum: [262144, 4194304] }
     IdempotencyKeyReused:
-      description: It has either `operation_id` or `proposal_id`.
+      description: It has `operation_id` or `proposal_id`, unless the first call with this key was refused.
       allOf:
         - $ref: "#/components/schemas/Problem"
-        - dependentSchemas:
-            type:
-              oneOf: [{ required: [operation_id] }, { required: [proposal_id] }]
-          properties:
+        - properties:
             type: { type: string, enum: [/problems/idempotency-key-reused] }
             proposal_id: { $ref: "#/components/schemas/ProposalId" }
             operation_id:

@@ -1,7 +1,7 @@
 -- The tables of Muster, as all migrations together make them. A test compares this file with a migrated database.
 -- It is no migration, so do not create a database from it: run `muster migrate`.
 --
--- Newest migration: 67
+-- Newest migration: 71
 --
 --   1. The core: requests, batches and accesses
 --   2. Around the core: partitions, targets, contents and effects
@@ -77,6 +77,7 @@ CREATE TABLE merge_batch (
   has_passed        TINYINT                                     -- 1: it shows that the pipeline works. 0.6.0 stores only the code
     GENERATED ALWAYS AS (CASE WHEN status = 2 AND without_pass = 0 AND (code IS NULL OR code <> 'already_applied') THEN 1 ELSE 0 END) VIRTUAL,
   objectors         TEXT COLLATE utf8mb4_bin NULL,              -- JSON: who has requested changes in its merge request
+  render_deaths     TINYINT UNSIGNED NOT NULL DEFAULT 0,        -- how often in a row a process has ended while it rendered the batch
 
   PRIMARY KEY (id),
   -- I1: a partition has at most one active batch. active_slot is NULL after the end, and a unique key allows many NULLs.
@@ -120,7 +121,8 @@ CREATE TABLE merge_batch_request (
   failed_on_red    TINYINT NOT NULL DEFAULT 0,                 -- 1: it failed while the target branch was red
   passes_fence     TINYINT NOT NULL DEFAULT 0,                 -- written as 1; see the top
   unread_work_id   BIGINT UNSIGNED NULL,                       -- no round takes the request while this row of unread_work exists
-  unfinished_fails TINYINT NOT NULL DEFAULT 0,                 -- 1: each further pipeline that does not finish counts as failed
+  unfinished_fails TINYINT NOT NULL DEFAULT 0,                 -- only release 0.7.0 reads it
+  unfinished_runs  INT UNSIGNED NOT NULL DEFAULT 0,            -- its pipelines that hung, were cancelled or lost their runner
 
   PRIMARY KEY (id),
   -- I2 and I4: a request has one row here, so it waits once and is in at most one batch.
@@ -263,8 +265,8 @@ CREATE TABLE idempotency_record (
     request_key NOT REGEXP '[^ -~]' AND LENGTH(TRIM(request_key)) = LENGTH(request_key) AND LENGTH(request_key) >= 1)
 ) ENGINE = InnoDB;
 
--- The key of a revoke that has made no request, with its first answer, until the key expires. Also the key of a refused item of a batch
--- call that a later item has overtaken. Its row names the request or the proposal of that later item.
+-- The key of a call that has made no request, with its first answer, until the key expires: a refusal, or what a revoke has met.
+-- The row of an overtaken item also names the request or the proposal of the later item.
 CREATE TABLE revoke_key (
   principal    VARCHAR(255) COLLATE ascii_bin NOT NULL,
   request_key  VARCHAR(255) COLLATE ascii_bin NOT NULL,
@@ -273,12 +275,13 @@ CREATE TABLE revoke_key (
   operation_id VARCHAR(36) COLLATE ascii_bin NULL,         -- the revoke that it has met
   proposal_id  VARCHAR(36) COLLATE ascii_bin NULL,         -- the proposal that it has ended
   expires_at   DATETIME(6) NOT NULL,
-  refusal      MEDIUMTEXT COLLATE utf8mb4_bin NULL,        -- JSON: the outcome of an overtaken item
+  refusal      MEDIUMTEXT COLLATE utf8mb4_bin NULL,        -- JSON: the outcome of a refused call
 
-  -- I4: such a revoke gets its first answer when it is sent again.
+  -- I4: such a call gets its first answer when it is sent again.
   PRIMARY KEY (principal, request_key),
   KEY idx_expires (expires_at),
-  CONSTRAINT ck_revoke_key_answer CHECK ((operation_id IS NULL) <> (proposal_id IS NULL))
+  CONSTRAINT ck_revoke_key_answer CHECK (
+    (operation_id IS NULL OR proposal_id IS NULL) AND (operation_id IS NOT NULL OR proposal_id IS NOT NULL OR refusal IS NOT NULL))
 ) ENGINE = InnoDB;
 
 -- Who did what, and why.
@@ -356,7 +359,7 @@ CREATE TABLE merge_partition (
   labels               TEXT COLLATE utf8mb4_bin NULL,              -- JSON: the labels of its merge requests
   reviewers            TEXT COLLATE utf8mb4_bin NULL,              -- JSON: the accounts and teams that are asked for a review
   generated_paths      TEXT COLLATE utf8mb4_bin NULL,              -- JSON: what others may change on the branch of a batch
-  checked_head         VARCHAR(64) COLLATE ascii_bin NULL,         -- up to this commit, the target branch has no unknown batch
+  checked_head         VARCHAR(64) COLLATE ascii_bin NULL,         -- only 0.7.0 uses it
   apply_checks         TEXT COLLATE utf8mb4_bin NULL,              -- JSON: texts PATHS=CHECK. NULL is an empty list
   apply_limit_s        INT UNSIGNED NOT NULL DEFAULT 3600,         -- after this time without a result, a merged request is not confirmed
   no_access            MEDIUMTEXT COLLATE utf8mb4_bin NULL,        -- JSON: the folders and files that give no access
@@ -365,7 +368,7 @@ CREATE TABLE merge_partition (
   is_removed           TINYINT GENERATED ALWAYS AS (CASE WHEN removed_at >= closed_at THEN 1 ELSE 0 END) STORED,
   secret_patterns      MEDIUMTEXT COLLATE utf8mb4_bin NULL,        -- JSON: the lists secret and plain
   pause_cause          VARCHAR(32) COLLATE ascii_bin NULL,         -- the name of a PauseCause
-  pause_checksum       BIGINT NULL,                                -- of pause_by and pause_reason when the cause was written
+  pause_checksum       BIGINT NULL,                                -- of pause_by and pause_reason; only 0.7.0 reads it
   outage_since         DATETIME(6) NULL,                           -- the pipeline fails for everybody since then; NULL: it works
   outage_reason        VARCHAR(255) COLLATE utf8mb4_bin NULL,
   outage_failures      INT UNSIGNED NOT NULL DEFAULT 0,            -- each one doubles the pause before the next trial
@@ -491,11 +494,11 @@ CREATE TABLE rule_set (
   version         BIGINT UNSIGNED NOT NULL DEFAULT 1,
   targets         MEDIUMTEXT COLLATE utf8mb4_bin NULL,        -- the folded targets of the files, between line breaks; NULL: any
   targets_source  VARCHAR(128) COLLATE ascii_bin NULL,        -- the commit and the version of the partition
-  full_content    MEDIUMTEXT COLLATE utf8mb4_bin NULL,        -- JSON with all keys; only releases up to 0.5.0 fill it
-  full_blob_id    VARCHAR(64) COLLATE ascii_bin NULL,         -- full_content counts while this equals blob_id
+  full_content    MEDIUMTEXT COLLATE utf8mb4_bin NULL,        -- only 0.7.0 uses it
+  full_blob_id    VARCHAR(64) COLLATE ascii_bin NULL,         -- only 0.7.0 uses it
   checked_sha     VARCHAR(64) COLLATE ascii_bin NULL,         -- the commit at which the file was last compared
   checked_version BIGINT UNSIGNED NULL,                       -- checked_sha counts while this equals version
-  newer_blob_id   VARCHAR(64) COLLATE ascii_bin NULL,         -- full_content also counts while this equals blob_id
+  newer_blob_id   VARCHAR(64) COLLATE ascii_bin NULL,         -- only 0.7.0 uses it
 
   PRIMARY KEY (partition_key)
 ) ENGINE = InnoDB;
@@ -714,7 +717,7 @@ CREATE TABLE place_mark (
   head_sha      VARCHAR(64) COLLATE ascii_bin NULL,         -- head of the target branch after the admission; NULL: still to be noted
   version       BIGINT UNSIGNED NOT NULL DEFAULT 1,
   asked_at      DATETIME(6) NULL,                           -- the first run of its job, or its proposal; NULL: its own admission
-  terms         MEDIUMTEXT COLLATE ascii_bin NULL,          -- JSON: hashes of the conditions of its places
+  terms         MEDIUMTEXT COLLATE ascii_bin NULL,          -- JSON: hashes of the conditions of its places; always set
   may_return    TINYINT NOT NULL DEFAULT 0,                 -- 1: it was replaced, and its value returns if no later change lands
   passes_freeze TINYINT NOT NULL DEFAULT 0,                 -- 1: a hold that a round takes during a freeze
   old_values    MEDIUMTEXT COLLATE utf8mb4_bin NULL,        -- JSON, one for each place; NULL: not recorded
@@ -812,11 +815,11 @@ CREATE TABLE branch_position (
   lost_after      VARCHAR(64) COLLATE ascii_bin NULL,         -- batches that the database has lost follow this commit
   version         BIGINT UNSIGNED NOT NULL DEFAULT 1,
   compared_sha    VARCHAR(64) COLLATE ascii_bin NULL,         -- only a reader of this head may record entries
-  -- of unfinished reads that may have recorded files; a space follows each
+  -- only 0.7.0 uses it
   begun_heads     VARCHAR(4100) COLLATE ascii_bin NOT NULL DEFAULT '',
-  done_part       TEXT COLLATE utf8mb4_bin NULL,              -- JSON: how far such a read has come
+  done_part       TEXT COLLATE utf8mb4_bin NULL,              -- only 0.7.0 uses it
   half_moves      TEXT COLLATE ascii_bin NULL,                -- not used
-  -- if skipped_at differs, an older release has skipped files, and no row stands for them
+  -- equal to skipped_at; only 0.7.0 reads it
   covered_skip_at DATETIME(6) NULL,
   failing_since   DATETIME(6) NULL,                           -- each read since this time has failed; NULL: the last read has worked
   last_error      VARCHAR(500) COLLATE utf8mb4_bin NULL,

@@ -76,11 +76,11 @@
       by: [lease_deliveries, record_deliveries]
       tests: ["deliveries::sixteen_simultaneous_relays_lease_each_effect_once", "deliveries::the_holder_of_an_expired_lease_cannot_record_a_result", "scenarios::stale_writes::a_repeated_settlement_changes_nothing"]
       mutants: [S-deliver-lease, S-postpone-lease, S-lease-free, S-lease-undelivered, R-delivery-count]
-    - says: "I10. A refusal changes nothing."
-      how: "a refused or failed transaction is rolled back, and the ROLLBACK is awaited"
+    - says: "I10. A key keeps its answer, unless that answer invites a retry. A refusal changes nothing else."
+      how: "an admission stores the key of a final or overtaken refusal; any other refused or failed transaction is rolled back, and the ROLLBACK is awaited"
       by: [claim, admit]
-      tests: ["database::runner::a_refusal_rolls_back_all_writes", "claim::a_round_without_requests_creates_no_batch", "scenarios::stale_writes::a_command_for_an_unknown_batch_changes_nothing"]
-      mutants: [R-refuse-rolls-back, R-claim-empty, R-claim-held-back]
+      tests: ["database::runner::a_refusal_rolls_back_all_writes", "claim::a_round_without_requests_creates_no_batch", "scenarios::stale_writes::a_command_for_an_unknown_batch_changes_nothing", "http::batch::only_an_answer_that_invites_a_retry_changes"]
+      mutants: [R-refuse-rolls-back, R-claim-empty, R-claim-held-back, R-refusal-final]
     - says: "If one process meets a rate limit of the forge, all processes wait."
       how: "each forge has one row; its pause can be extended but not shortened, and ends by itself"
       by: [note_forge]

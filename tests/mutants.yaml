@@ -398,11 +398,11 @@
   replacement: "TRUE OR"
   killers: [settle::merge_attempts::a_batch_keeps_its_slot_until_its_merge_is_certain]
 
-- id: S-reduced-ends
+- id: R-reduced-ends
   what: "the lower limit after a slow commit ends"
-  statement: claim.read_last_was_suspects
-  text: " AND reduced_until > CURRENT_TIMESTAMP(6)"
-  replacement: ""
+  file: shared/src/read/partitions.rs
+  text: "IF(reduced_until > CURRENT_TIMESTAMP(6), "
+  replacement: "IF(TRUE, "
   killers: [settle::slow_commits::batches_are_halved_for_half_an_hour_and_no_request_is_a_suspect]
 
 - id: S-progress-new
@@ -596,8 +596,8 @@
 
 - id: R-overtaken-stored
   what: "a refused item keeps its key if a later item of its call is accepted"
-  file: shared/src/transactions/admit/steps.rs
-  text: "self.terms.is_one_call"
+  file: shared/src/transactions/admit/refusals.rs
+  text: "terms.is_one_call"
   replacement: "false"
   killers: [places::repeated_calls::a_repeated_batch_call_changes_nothing]
 
@@ -611,9 +611,44 @@
 - id: S-overtaken-read
   what: "the key of an overtaken item gets its refusal"
   statement: admit.read_known_keys
-  text: "revoke_key.refusal"
-  replacement: "NULL AS refusal"
+  text: "revoke_key.refusal,"
+  replacement: "NULL AS refusal,"
   killers: [places::repeated_calls::a_repeated_batch_call_changes_nothing]
+
+- id: S-refusal-read
+  what: "a refusal that names no request finds its key"
+  statement: admit.read_known_keys
+  text: " OR revoke_key.refusal IS NOT NULL"
+  replacement: ""
+  killers: [http::batch::a_repeated_revoke_that_has_found_nothing_spares_a_later_grant]
+
+- id: R-refusal-final
+  what: "a refusal that invites no retry keeps its key"
+  file: shared/src/transactions/admit/refusals.rs
+  text: "conflict == Some(Conflict::Refused)"
+  replacement: "false"
+  killers: [http::batch::only_an_answer_that_invites_a_retry_changes]
+
+- id: R-refusal-unread
+  what: "already so keeps its key only after the branch was read"
+  file: shared/src/transactions/admit/refusals.rs
+  text: "!terms.doubts_stored_names"
+  replacement: "true"
+  killers: [places::repeated_calls::a_grant_is_already_so_only_if_the_branch_has_its_entry]
+
+- id: R-refusal-already-so-overtakes
+  what: "a later item that is already so overtakes too"
+  file: shared/src/transactions/admit/refusals.rs
+  text: "accepted.is_some() || is_already_so"
+  replacement: "accepted.is_some()"
+  killers: [http::batch::an_item_that_is_already_so_overtakes_an_earlier_one]
+
+- id: R-refusal-other-place
+  what: "a change of another key overtakes nothing"
+  file: shared/src/transactions/admit/refusals.rs
+  text: "place.touches(later)"
+  replacement: "(place.touches(later) || true)"
+  killers: [http::batch::a_repeated_call_does_not_undo_its_own_later_change]
 
 - id: S-revoke-key-purge
   what: "a key stays until the met revoke has ended"
@@ -1805,9 +1840,16 @@
 - id: R-approvals-hidden-requester
   what: "the last approval admits no proposal that hides its requester"
   file: shared/src/transactions/admit/proposals/decide.rs
-  text: "!rule.knows_sender(&heading.principal, proposal.requester.as_ref())"
+  text: "!rule.knows_sender(&heading.principal, proposal.requester.as_ref(), content.is_operator)"
   replacement: "false"
   killers: [admit::approvals::requesters::an_open_proposal_that_hides_its_requester_is_not_admitted]
+
+- id: R-rules-missed-target
+  what: "a misspelt target of a rule leaves no similar target to a later rule"
+  file: shared/src/transactions/admit/clearing.rs
+  text: "request.action == Action::Grant"
+  replacement: "false"
+  killers: [admit::approvals::missed_targets::a_misspelt_target_of_a_rule_with_approvals_closes_the_similar_one]
 
 - id: R-approvals-few-approvers
   what: "a proposal can get its approvals"
@@ -2395,7 +2437,7 @@
   file: shared/src/read/marks.rs
   text: "failed.is_empty()"
   replacement: "true"
-  killers: [values::failed_holds::a_failed_hold_that_a_job_has_passed_does_not_begin_again]
+  killers: [values::failed_holds::another_hold_replaces_a_failed_one_only_when_it_has_landed]
 
 - id: R-hold-failed-moves
   what: "a FAILED hold follows its file"
@@ -2442,7 +2484,7 @@
 - id: R-order-hold-slot
   what: "a running batch gives way to a hold"
   file: pipeline/src/relay/before_round.rs
-  text: "self.is_awaited_by_hold(partition, &members).await?"
+  text: "self.is_awaited_by_hold(partition, batch, &members).await?"
   replacement: "false"
   killers: [values::costly::urgent::a_hold_does_not_wait_for_a_running_batch_whose_members_wait_again_without_blame]
 
@@ -2595,18 +2637,60 @@
   killers: [settle::outages::a_passed_trial_clears_all_suspects_and_failures]
 
 - id: S-unfinished-counts
-  what: "after the last attempt, each pipeline that does not finish counts as failed"
+  what: "each pipeline that does not finish is counted"
   statement: fail.note_unfinished
-  text: "claimed.unfinished_fails = 1, "
+  text: "claimed.unfinished_runs + 1"
+  replacement: "0"
+  killers: [e2e::broken_pipeline::hangs::a_request_that_hangs_each_pipeline_fails_alone_and_the_others_land]
+
+- id: R-unfinished-attempts
+  what: "pipelines that did not finish leave the attempts for other causes"
+  file: shared/src/transactions/settle/members.rs
+  text: "!is_unfinished && "
+  replacement: ""
+  killers: [e2e::broken_pipeline::hangs::one_conflict_after_four_cancelled_runs_blocks_no_batch]
+
+- id: R-unfinished-others-first
+  what: "the other suspects do not wait for a request that hangs alone"
+  file: shared/src/transactions/settle/fail.rs
+  text: " || row.is_unfinished"
   replacement: ""
   killers: [e2e::broken_pipeline::hangs::a_request_that_hangs_each_pipeline_fails_alone_and_the_others_land]
 
-- id: S-unfinished-attempts
-  what: "pipelines that did not finish leave the attempts for other causes"
-  statement: fail.note_unfinished
-  text: "claimed.infra_attempts = 0, "
+- id: R-unfinished-schedule
+  what: "the schedule spaces the runs that do not finish"
+  file: shared/src/transactions/settle/fail.rs
+  text: "!row.is_unfinished && "
   replacement: ""
-  killers: [e2e::broken_pipeline::hangs::one_conflict_after_the_last_attempt_of_a_hanging_pipeline_blocks_no_batch]
+  killers: [e2e::broken_pipeline::hangs::four_lost_runs_blame_no_request_and_wait_for_the_schedule]
+
+- id: S-reduced-resumed
+  what: "resume ends the smaller batches"
+  statement: pause.end_smaller_batches_of_locked_partition
+  text: "reduced_max_requests = NULL, reduced_until = NULL, "
+  replacement: ""
+  killers: [settle::slow_commits::status_and_why_name_the_smaller_batches_and_resume_ends_them]
+
+- id: S-number-reused
+  what: "a new batch takes the number that the forge gives again"
+  statement: record_merge_request.free_number_of_older_batch
+  text: "older.mr_iid = NULL, "
+  replacement: ""
+  killers: [settle::record::a_number_that_the_forge_gives_again_goes_to_the_new_batch]
+
+- id: S-number-own-stays
+  what: "only an older batch loses its number"
+  statement: record_merge_request.free_number_of_older_batch
+  text: " AND older.id < own.id"
+  replacement: ""
+  killers: [settle::record::a_merge_request_recorded_twice_is_stored_once]
+
+- id: R-trial-expects-older
+  what: "a change does not pass the older one whose value it expects"
+  file: shared/src/read/claim/waiting/trial.rs
+  text: "has_condition && "
+  replacement: "false && "
+  killers: [e2e::broken_pipeline::own_runs::a_change_that_expects_the_older_value_keeps_its_place]
 
 - id: S-revoke-first-pass
   what: "only a pass after its failure makes a revoke due"
@@ -4111,8 +4195,8 @@
 - id: R-search-ends-alone
   what: "only a request that has failed alone ends its search"
   file: shared/src/transactions/settle/fail.rs
-  text: "reason.cause == FailCause::Content && ends.len() == 1"
-  replacement: "reason.cause == FailCause::Content"
+  text: "explains_search && ends.len() == 1"
+  replacement: "explains_search"
   killers: [settle::bisect::a_failed_half_does_not_end_the_search]
 
 - id: S-search-ends-whole
@@ -4526,7 +4610,7 @@
 
 - id: R-since-halved
   what: "a batch that cannot be checked in time is halved"
-  file: pipeline/src/relay/open.rs
+  file: pipeline/src/relay/open/start.rs
   within: "attempts > 2 && members"
   text: "attempts > 2"
   replacement: "false"
@@ -5211,13 +5295,6 @@
   replacement: "false"
   killers: [operate::ops::doctoring::the_doctor_finds_a_proxy_that_loses_the_count_of_changed_rows]
 
-- id: S-rules-second-copy
-  what: "new rules remove the second copy of the old ones"
-  statement: store_rules.replace_read_rules
-  text: " full_content = NULL,"
-  replacement: ""
-  killers: [access::reviews::deciding::the_second_copy_of_the_rules_counts_if_a_release_has_stored_one]
-
 - id: S-doctor-probe
   what: "the probe of the doctor matches a row without a change"
   statement: doctor.change_nothing
@@ -5292,7 +5369,7 @@
 
 - id: R-late-second-closed
   what: "a late runner closes the second merge request that it has opened"
-  file: pipeline/src/relay/open.rs
+  file: pipeline/src/relay/open/stop.rs
   text: "stored != Some(iid)"
   replacement: "stored.is_none()"
   killers: [gitlab::squashing::a_second_merge_request_of_a_late_runner_is_closed_at_once]
@@ -5385,8 +5462,8 @@
 - id: R-target-moved-attempt
   what: "a moved target uses up no attempt"
   file: shared/src/transactions/settle/members.rs
-  text: "matches!(\n            end.code.as_deref(),\n            Some(\n                HELD | MEMBER_WITHDRAWN\n                    | VALUE_REPLACED\n                    | COMMIT_TOO_SLOW\n                    | TARGET_MOVED\n                    | SIBLING_MERGED\n                    | TARGET_RED\n                    | PIPELINE_FAILED\n                    | FAILS_EVERYBODY\n                    | FILE_UNREAD\n            )\n        )"
-  replacement: "end.code.as_deref() == Some(COMMIT_TOO_SLOW)"
+  text: "Some(TARGET_MOVED | "
+  replacement: "Some("
   killers: [settle::slow_commits::a_moved_target_starts_a_round_at_once_and_uses_up_no_attempt]
 
 - id: S-review-head-read
@@ -5417,13 +5494,6 @@
   text: "pause.cause.is_fault()"
   replacement: "pause.cause.is_fault() && false"
   killers: [operate::ops::costly::auditing::an_audit_takes_over_the_pause_of_an_operator_and_keeps_its_reason]
-
-- id: S-pause-cause-outdated
-  what: "a pause of an older release does not get the cause of the pause before it"
-  statement: pause.lock_gate
-  text: "IF(pause_checksum = "
-  replacement: "IF(TRUE OR pause_checksum = "
-  killers: [operate::ops::costly::auditing::the_words_of_a_reason_count_only_in_a_pause_of_an_older_release]
 
 - id: R-pause-keeps-fault
   what: "an operator's pause does not replace one that reports a fault"
@@ -5585,3 +5655,17 @@
   text: "AND layout_blob_id <=> ?"
   replacement: "AND (layout_blob_id <=> ? OR TRUE)"
   killers: [values::recording::costly::layouts::a_slow_reader_does_not_replace_a_later_layout]
+
+- id: S-deaths-of-running-batch
+  what: "only a running batch counts deaths"
+  statement: note_look.set_deaths_of_running_batch
+  text: " AND status = 1"
+  replacement: ""
+  killers: [scenarios::deadly_requests::only_a_running_batch_counts_deaths]
+
+- id: S-lease-notices-abandoned
+  what: "a lease notices that the pass before it has stored no result"
+  statement: deliveries.lock_free_due_rows
+  text: "lease_token IS NOT NULL AS"
+  replacement: "FALSE AS"
+  killers: [scenarios::deadly_requests::smaller_batches_find_the_request_that_kills_its_round]

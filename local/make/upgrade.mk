@@ -2,9 +2,9 @@
 
 .PHONY: test-release stack-update
 
-RELEASE := af3733bd
+RELEASE := 55b4ef78
 RELEASE_BINARY ?= .muster/muster-$(RELEASE)
-test-release: $(RELEASE_BINARY) ## Run the last release beside today's binary on today's schema; builds it from Git, unless RELEASE_BINARY names it
+test-release: $(RELEASE_BINARY) ## Run the last release on today's schema; builds it from Git, unless RELEASE_BINARY names it
 	@$(MUSTER) tools nextest
 	@RELEASE_BINARY='$(abspath $(RELEASE_BINARY))' $(MUSTER) with-mysql -- cargo nextest run --workspace --test commands --profile long --no-tests=fail --run-ignored only -E 'test(/^last_release::/)'
 

@@ -89,7 +89,7 @@ async fn play(stack: &Stack, stay: bool) -> Result<()> {
         SampleForge::Gitea { repository, .. } => gitea::play(stack, repository, &caller, &mut watching).await?,
     }
     if stay {
-        // Rules and their fence would stay in a database of the user.
+        // Rules would stay in a database of the user.
         if stack.has_own_database() {
             project::prepare(stack, &caller).await?;
         }

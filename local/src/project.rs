@@ -6,7 +6,6 @@ use std::sync::atomic::AtomicBool;
 use anyhow::{Context, Result, anyhow, ensure};
 use local::progress::{heading, say};
 use local::stack::{DEVELOPER, PROJECT, Stack, TARGET_BRANCH};
-use migrations::Fence;
 use model::ids::{OperationId, Principal, RequestKey, SubjectId};
 use model::request::Request;
 use model::rules::{Identity, Kind};
@@ -34,7 +33,6 @@ pub async fn prepare(stack: &Stack, caller: &Caller) -> Result<()> {
         "apply_checks": ["apps/production/pay.yaml=deploy/pay"],
     });
     caller.order(apps, "deploy jobs").await?;
-    migrations::set_fence(&stack.database_url, &[], Fence::On).await?;
     caller.order(json!({ "action": "set_rules", "partition": "default", "on": true }), "owners approve grants").await?;
 
     let deploy = Ask::deploy("project-1", "apps/shop.yaml", 41);

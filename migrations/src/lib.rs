@@ -6,12 +6,11 @@ use mysql_async::prelude::Queryable;
 use mysql_async::{Conn, DriverError, Opts, OptsBuilder, Pool, SslOpts};
 use refinery::Target;
 
-mod fence;
+pub mod old_forms;
 mod owner;
 mod users;
 mod version;
 
-pub use fence::{Fence, set_fence, set_fence_of};
 pub use owner::{Owner, owner_of, owner_statement, set_owner};
 pub use users::{create_users, grant_to_server, roles};
 pub use version::server_warning;
@@ -59,6 +58,8 @@ pub enum MigrationError {
     Busy { database: String },
     #[error("a migration of {database} failed; its statements before the failing one stay applied")]
     Failed { database: String, source: refinery::Error },
+    #[error("the old rows of {database} cannot be rewritten; run the migrations again, and they continue")]
+    Rewrite { database: String, source: mysql_async::Error },
     #[error("the database {database} cannot be created")]
     Create { database: String, source: mysql_async::Error },
     #[error("two secrets give the database user {user} different passwords")]
@@ -71,8 +72,6 @@ pub enum MigrationError {
     OwnRights { user: String },
     #[error("the rights of {user} cannot be set: create the user first, and connect as an administrator who may grant rights")]
     Rights { user: String, source: mysql_async::Error },
-    #[error("the fence cannot be changed: connect as a user who may change the schema, and try again when no long transaction runs")]
-    Fence(#[source] mysql_async::Error),
     #[error("the name of the stack that uses the database cannot be read or written")]
     Owner(#[source] mysql_async::Error),
     #[error("a connection of the migrations did not close")]
@@ -204,12 +203,33 @@ async fn apply_until(options: Opts, target: Target) -> Result<Vec<String>, Migra
         return Err(MigrationError::Busy { database });
     }
     let mut pool = Pool::new(options);
-    let report = embedded::migrations::runner().set_target(target).run_async(&mut pool).await;
+    let applied = apply_with_rewrite(&mut pool, &mut guard, target, &database).await;
     let disconnected = pool.disconnect().await;
     // Closing the session releases the lock, also after an error.
     let closed = guard.disconnect().await;
-    let report = report.map_err(|source| MigrationError::Failed { database, source })?;
+    let applied = applied?;
     disconnected.and(closed).map_err(MigrationError::Close)?;
+    Ok(applied)
+}
+
+/// The step in Rust runs directly before its migration. After a crash that migration is still missing, so the step runs again.
+async fn apply_with_rewrite(pool: &mut Pool, session: &mut Conn, target: Target, database: &str) -> Result<Vec<String>, MigrationError> {
+    let stops_before = matches!(target, Target::Version(last) if last < old_forms::VERSION);
+    // A new database has no history yet.
+    let newest: Option<Option<i32>> = session.query_first("SELECT MAX(version) FROM refinery_schema_history").await.unwrap_or_default();
+
+    let mut applied = Vec::new();
+    if !stops_before && newest.flatten() < Some(old_forms::VERSION) {
+        applied = apply_files(pool, Target::Version(old_forms::VERSION - 1), database).await?;
+        old_forms::rewrite(session).await.map_err(|source| MigrationError::Rewrite { database: database.to_owned(), source })?;
+    }
+    applied.extend(apply_files(pool, target, database).await?);
+    Ok(applied)
+}
+
+async fn apply_files(pool: &mut Pool, target: Target, database: &str) -> Result<Vec<String>, MigrationError> {
+    let report = embedded::migrations::runner().set_target(target).run_async(pool).await;
+    let report = report.map_err(|source| MigrationError::Failed { database: database.to_owned(), source })?;
     Ok(report.applied_migrations().iter().map(ToString::to_string).collect())
 }
 

@@ -9,6 +9,7 @@ use model::invisible::is_direction_mark;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 pub use shared::read::admit::id_parts::SHORT_ID;
+use unicode_width::UnicodeWidthStr;
 
 use crate::client::failure::{Failure, Kind};
 use crate::environment::variable;
@@ -181,8 +182,9 @@ impl Screen {
     }
 }
 
-fn width(text: &str) -> usize {
-    text.chars().count()
+/// Columns on a terminal: two for a wide letter, and none for a combining accent.
+pub fn width(text: &str) -> usize {
+    text.width()
 }
 
 fn padded(text: &str, shown: &str, wide: usize) -> String {
@@ -245,7 +247,14 @@ fn one_line(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::{one_line, plain};
+    use super::{one_line, padded, plain, table};
+
+    #[test]
+    fn wide_letters_and_accents_keep_a_table_aligned() {
+        assert_eq!(padded("山田", "山田", 5), "山田   ");
+        assert_eq!(padded("e\u{301}", "e\u{301}", 2), "e\u{301}   ");
+        assert_eq!(table::lines("山田太郎山田花子", 9), ["山田…花子"]);
+    }
 
     #[test]
     fn control_characters_in_user_text_are_replaced() {

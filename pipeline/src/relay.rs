@@ -10,6 +10,7 @@ mod branch;
 mod budget;
 mod circuit;
 mod comment;
+mod deaths;
 pub mod description;
 mod draft;
 mod first_runs;

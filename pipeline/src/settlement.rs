@@ -196,7 +196,7 @@ async fn act(relay: &Relay, batch: &Batch, observed: &Observed, decided: Decided
         Next::Fail => {
             // The merge request is closed, so this read also finds an objection that came during the close.
             if let Some(facts) = &observed.facts
-                && !objections::store(relay, batch, facts.iid).await?
+                && !objections::store(relay, batch, facts).await?
             {
                 return Ok(Step::Ended(Progress::Unreachable));
             }

@@ -15,7 +15,6 @@
 
 pub mod access;
 pub mod audit;
-pub mod compat;
 mod dialect;
 pub mod error;
 pub mod hot_row;

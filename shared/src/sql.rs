@@ -71,8 +71,7 @@ pub const NAMES: &[(&str, &str)] = names! {
     // A principal, an idempotency key, or a word of a search.
     ("{ASCII_TEXT}", "VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin"),
     ("{FILE_PATH}", "VARCHAR(1024) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin"),
-    // Release 0.3.0 replaces a pause and leaves its cause, so a cause counts only with the right checksum. An UPDATE assigns from left to
-    // right: it sets the checksum after the two columns.
+    // Release 0.7.0 reads the cause of a pause only with this checksum. An UPDATE assigns from left to right, so set it after the two columns.
     ("{PAUSE_CHECKSUM}", "CRC32(CONCAT(pause_reason, ' ', pause_by))"),
     // Of a row of `merge_batch_request`. The sweep tries a request again only after it was FAILED.
     ("{HAS_FAILED_ALONE}", "(lone_failures > 0 OR retries > 0)"),

@@ -22,7 +22,7 @@ const OPERATION: &str = "CONCAT('01880000-0000-7000-8000-', LPAD(LOWER(HEX(n)), 
 const AT: &str = "TIMESTAMP'2025-01-01 00:00:00' + INTERVAL n SECOND";
 
 /// Half of the accesses were revoked since; the last state of their bindings is CLOSED.
-const PARTS: [Part; 26] = [
+const PARTS: [Part; 23] = [
     Part {
         table: "merge_batch",
         columns: "id, partition_key, status, claim_token, trigger_kind, requested_by, mr_iid, mr_url, start_sha, head_sha, merge_sha, code, \
@@ -148,14 +148,6 @@ const PARTS: [Part; 26] = [
     },
     // Rows that merging leaves.
     Part { table: "hot_row", columns: "row_key, merged_at", values: "CONCAT('target:old-', n), @at", per_batch: true },
-    Part { table: "hot_permit", columns: "row_key, slot", values: "CONCAT('target:old-', n), 0", per_batch: true },
-    Part {
-        table: "hot_intent",
-        columns: "row_key, intent_id, body, created_at, expires_at",
-        values: "CONCAT('target:old-', n), @operation, '{}', @at, @at",
-        per_batch: true,
-    },
-    Part { table: "hot_verdict", columns: "intent_id, verdict, at", values: "@operation, '{}', @at", per_batch: false },
     Part { table: "hot_counter", columns: "counter_key, value, low, high", values: "CONCAT('old-', n), 20, 0, 20", per_batch: true },
     Part {
         table: "hot_log",

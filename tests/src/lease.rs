@@ -69,7 +69,6 @@ pub async fn lease() -> Lease {
         migrate(&mut session, &database, &url, RUN.as_str()).await;
     }
     empty(&mut session, &database).await;
-    migrations::set_fence(&url, &[], migrations::Fence::Off).await.expect("the fence of an earlier test can be lifted");
     Lease { _session: session, url }
 }
 

@@ -103,8 +103,12 @@ impl World {
         self.ask_as(asking(caller, request)).await
     }
 
+    /// A refusal that the key keeps from now on is returned as the refusal itself.
     pub async fn ask_as(&self, member: Member) -> AdmitOutcome {
-        admit_one(&self.store(), member, Terms::default()).await.expect("an outcome")
+        match admit_one(&self.store(), member, Terms::default()).await.expect("an outcome") {
+            AdmitOutcome::Kept { refusal, is_duplicate: false } => *refusal,
+            outcome => outcome,
+        }
     }
 
     /// Sends a request that must need approval.

@@ -85,39 +85,69 @@ pub(super) enum Landing {
 }
 
 /// The only merge base of a head and the target branch: the commit of that branch which contains all others that the head contains.
+///
+/// ```text
+/// A --- B --- C          the target branch
+///  \     \
+///   ours - update        the head
+/// ```
+///
+/// `ours` and `update` are the head's own commits. Their other parents, A and B, are the candidates. B is the base, because the head has
+/// only its own commits beyond B. Beyond A, it also has B.
 pub(super) async fn merge_base(git: &impl Git, head: &str, compared: &str, landing: Landing) -> ForgeResult<Option<String>> {
     let own = git.commits_beyond(None, head).await?;
     if landing == Landing::Rebase && !rebase_gives_head(&own, compared) {
         return Ok(None);
     }
-    if own.len() >= OWN_COMMITS_MAX || own.iter().any(|commit| commit.parents.is_empty()) {
+    let has_own_root = own.iter().any(|commit| commit.parents.is_empty());
+    if own.len() >= OWN_COMMITS_MAX || has_own_root {
         return Ok(None);
     }
+
     let parents = own.iter().flat_map(|commit| commit.parents.iter().rev());
-    let bases: Vec<&String> = parents.filter(|parent| own.iter().all(|commit| commit.id != **parent)).collect();
-    for base in &bases {
-        if bases.len() == 1 || git.commits_beyond(Some(base), head).await?.len() == own.len() {
-            return Ok(Some((*base).clone()));
+    let candidates: Vec<&String> = parents.filter(|parent| own.iter().all(|commit| commit.id != **parent)).collect();
+    if let [only] = candidates[..] {
+        return Ok(Some(only.clone()));
+    }
+    for candidate in candidates {
+        if git.commits_beyond(Some(candidate), head).await?.len() == own.len() {
+            return Ok(Some(candidate.clone()));
         }
     }
     Ok(None)
 }
 
-/// A merge can hide what an ordinary commit has changed. So a branch with a merge must continue the compared head, either only with
-/// merges or only with ordinary commits.
+/// Whether a rebase of these commits has the content of their head. A rebase drops merges, and a merge can hide what an ordinary commit
+/// has changed:
+///
+/// ```text
+/// compared --- merge                 safe: only merges follow the compared head
+/// compared --- bot                   safe: only ordinary commits follow it
+/// compared --- foreign --- merge     the merge may undo `foreign`, and the rebase brings it back
+/// ```
 fn rebase_gives_head(own: &[Commit], compared: &str) -> bool {
     let is_merge = |commit: &Commit| commit.parents.len() > 1;
     if !own.iter().any(is_merge) {
         return true;
     }
-    let mut new: Vec<&Commit> = own.iter().collect();
-    let mut earlier = vec![compared];
-    while let Some(id) = earlier.pop() {
-        if let Some(position) = new.iter().position(|commit| commit.id == id) {
-            earlier.extend(new.swap_remove(position).parents.iter().map(String::as_str));
+
+    let new = not_contained_in(compared, own);
+    let continues_compared = new.len() < own.len();
+    let merges = new.iter().filter(|commit| is_merge(commit)).count();
+    let are_of_one_kind = merges == 0 || merges == new.len();
+    continues_compared && are_of_one_kind
+}
+
+/// The commits that are neither `tip` nor one of its ancestors.
+fn not_contained_in<'c>(tip: &str, commits: &'c [Commit]) -> Vec<&'c Commit> {
+    let mut left: Vec<&Commit> = commits.iter().collect();
+    let mut contained = vec![tip];
+    while let Some(id) = contained.pop() {
+        if let Some(position) = left.iter().position(|commit| commit.id == id) {
+            contained.extend(left.swap_remove(position).parents.iter().map(String::as_str));
         }
     }
-    new.len() < own.len() && (new.iter().all(|commit| is_merge(commit)) || !new.iter().any(|commit| is_merge(commit)))
+    left
 }
 
 /// A commit, as Gitea and GitHub list it. Gitea writes an empty list as null.

@@ -16,6 +16,7 @@ mod output;
 mod pack;
 mod preflight;
 mod pulls;
+mod queue;
 mod repository;
 mod reviews;
 mod trees;
@@ -37,8 +38,8 @@ use super::remembered::{Remembered, may_be_of_other_repository};
 use super::{
     ArmAnswer, BadForgeOptions, BranchCheck, Carried, CiSigns, Comment, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile,
     Features, FileContent, FileDifference, FolderEntry, Forge, ForgeCondition, ForgeError, ForgeOptions, ForgeResult, ForgeWords,
-    JobFailure, JobOutput, MergeAnswer, MergeRequestPlan, MergeRequestRef, MrFacts, OpenMergeRequest, PathQuery, Preflight, ProjectRef,
-    Rerun, SpareCalls, TargetHealth, TokenTerm, Update, differences,
+    JobFailure, JobOutput, MergeAnswer, MergeRequestPlan, MergeRequestRef, MrFacts, OpenMergeRequest, PathQuery, PipelineState, Preflight,
+    ProjectRef, Rerun, SpareCalls, TargetHealth, TokenTerm, Update, differences,
 };
 
 const API: Api = Api {
@@ -179,6 +180,7 @@ impl Forge for Gitea {
     async fn disarm(&self, project: &ProjectRef, iid: u64) -> ForgeResult<MrFacts> {
         let repository = self.recent_repository(project).await?;
         repository.cancel_auto_merge(iid).await?;
+        repository.leave_queue(iid).await?;
         repository.facts(iid).await
     }
 
@@ -274,6 +276,9 @@ impl Forge for Gitea {
 
     async fn job_failure(&self, project: &ProjectRef, facts: &MrFacts) -> ForgeResult<JobFailure> {
         let repository = self.repository(project).await?;
+        if facts.pipeline == PipelineState::FailedOnTrain {
+            return repository.failure_in_queue(facts.iid).await;
+        }
         let Some(head) = &facts.head_sha else { return Ok(JobFailure::Running) };
         Ok(checks::failure(&repository.head_checks(head, &repository.target().await?).await?.checks))
     }

@@ -84,7 +84,6 @@ pub const ROWS_MAX: u32 = 10_000;
 pub struct ValuePage {
     pub rows: Vec<ValueRow>,
     /// Those of the rows, in the order of promotion.
-    #[serde(default)]
     pub environments: Vec<Environment>,
     /// Why the layout file of a branch is not used, and which of its parts or files give no version.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -111,7 +110,6 @@ impl Environment {
 /// One key of one service, in all its environments.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct ValueRow {
-    #[serde(default)]
     pub service: String,
     /// The path or the key has `*` for the environment.
     pub path: String,
@@ -121,15 +119,11 @@ pub struct ValueRow {
     /// One for each environment, or a single one.
     pub values: Vec<Option<PresentValue>>,
     /// A promotion copies this key.
-    #[serde(default)]
     pub is_version: bool,
-    #[serde(default)]
     pub differs: Vec<Difference>,
     /// Production and the stage before it both have a value. Otherwise an empty `differs` says nothing.
-    #[serde(default)]
     pub is_compared: bool,
     /// The layout file has its service and its environments. Then the whole row is on one page.
-    #[serde(default)]
     pub is_declared: bool,
 }
 
@@ -200,7 +194,6 @@ pub struct Rollback {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub environments: Vec<String>,
     /// The changes to whose values it does not return, because they failed to apply.
-    #[serde(default)]
     pub passed_over: Vec<ChangedValue>,
     /// What the same merge has changed in these files, or the same request in others, and what stays.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -209,10 +202,8 @@ pub struct Rollback {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub requests_of_merge: Vec<String>,
     /// This is the rollback that the caller has sent with the given idempotency key.
-    #[serde(default)]
     pub was_sent: bool,
     /// It brings back a value that a rollback has just taken away.
-    #[serde(default)]
     pub undoes_rollback: bool,
     /// `None`: the rules refuse this request of the caller.
     #[serde(default, skip_serializing_if = "Option::is_none")]

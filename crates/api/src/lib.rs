@@ -1,7 +1,7 @@
 //! Answers that the server writes and the command reads.
 //!
-//! The command also calls older and newer servers. So a member that a release lacks has a default, unknown members are ignored, and
-//! states and codes are texts. Times are RFC 3339, in UTC.
+//! The command also calls newer servers, so unknown members are ignored, and states and codes are texts. A member has a default if the
+//! server may omit it, or if the previous release lacks it. Times are RFC 3339, in UTC.
 
 pub mod accesses;
 pub mod admissions;
@@ -14,7 +14,6 @@ pub mod holds;
 pub mod lists;
 pub mod named;
 pub mod offers;
-pub mod older;
 pub mod ops;
 pub mod pace;
 mod pauses;
@@ -25,6 +24,7 @@ pub mod queue;
 pub mod repositories;
 pub mod requests;
 pub mod reviews;
+pub mod sentences;
 pub mod values;
 pub mod waits;
 mod why;
@@ -38,8 +38,10 @@ use serde::{Deserialize, Serialize};
 
 pub use behind::Behind;
 pub use model::decide::settle::job_output::FailedJob;
-pub use older::pauses::{AUDIT_REASON, reports_fault};
-pub use pauses::{FailedChange, FailedPipelines, PIPELINE_FAILS, PauseCause, series_in_words};
+pub use pauses::{
+    AUDIT_REASON, FailedChange, FailedPipelines, LOST_BATCHES_REASON, LOST_MERGES_REASON, PIPELINE_FAILS, PauseCause, SmallerBatches,
+    series_in_words,
+};
 pub use why::{PendingEffect, Why, WhyAbout, WhyAnswer, WhyFacts, WhyQuestion};
 
 /// Answer of `GET /status`.
@@ -61,11 +63,9 @@ pub struct PartitionStatus {
     pub project: String,
     pub target_branch: String,
     /// Requests in the waiting set.
-    #[serde(default)]
     pub waiting: u64,
     /// Seconds; `None` if nothing waits.
     pub oldest_waiting_age_s: Option<u64>,
-    #[serde(default)]
     pub revokes: Revokes,
     /// `None`: no merged request waits for a check.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -78,6 +78,8 @@ pub struct PartitionStatus {
     /// `None`: no pipeline has failed since the last one that passed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub failed_pipelines: Option<FailedPipelines>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub smaller_batches: Option<SmallerBatches>,
     pub closed_at: Option<String>,
     /// The longest wait in seconds that no freeze explains, for alarms. During a freeze only revokes count.
     #[serde(skip)]
@@ -157,7 +159,7 @@ impl Paused {
     }
 
     pub fn reports_fault(&self) -> bool {
-        self.cause.map_or_else(|| reports_fault(&self.by, &self.reason), PauseCause::is_fault)
+        self.cause.is_some_and(PauseCause::is_fault)
     }
 }
 

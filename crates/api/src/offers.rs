@@ -28,7 +28,6 @@ pub struct Offer {
     pub is_closed: bool,
     pub is_owner: bool,
     pub may_revoke: bool,
-    #[serde(default)]
     pub may_revoke_others: bool,
     pub rules: Vec<OfferedRule>,
     /// The roles that the places name. Only if the query names the target.

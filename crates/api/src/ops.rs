@@ -49,7 +49,7 @@ pub struct NoMore {}
 pub struct Refusal {
     /// What prevents the order, and what to do.
     pub reason: String,
-    /// All mistakes of an event that was not understood.
+    /// The mistakes of an event that was not understood.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub problems: Option<Vec<String>>,
     /// Whether the same order may succeed later.

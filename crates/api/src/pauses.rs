@@ -6,6 +6,12 @@ use serde::{Deserialize, Serialize};
 /// The reason of a pause with [`PauseCause::PipelineFails`] begins with these words. Every caller may read them.
 pub const PIPELINE_FAILS: &str = "the pipeline fails for everybody";
 
+/// The beginning of the reason of each pause that an audit orders.
+pub const AUDIT_REASON: &str = "the audit found broken";
+pub const LOST_BATCHES_REASON: &str =
+    "the target branch has batches that the database has lost, as after a restore; `muster doctor` lists them";
+pub const LOST_MERGES_REASON: &str = "a force-push has removed merged requests from the target branch; `muster doctor` lists them";
+
 /// The pipelines of a partition that have failed since the last one that passed. One that did not finish counts too.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FailedPipelines {
@@ -19,6 +25,21 @@ impl FailedPipelines {
     /// One failure is usual, and its request shows it. The page has the same limit.
     pub fn is_series(&self) -> bool {
         self.count >= 2
+    }
+}
+
+/// A large commit has taken the forge too long, so the batches of a partition are smaller for a while.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SmallerBatches {
+    pub max_requests: u64,
+    /// The limit ends then, or with `resume`.
+    pub until: String,
+}
+
+impl SmallerBatches {
+    /// `until`: the end, in the form in which the reader gets times.
+    pub fn in_words(&self, until: &str) -> String {
+        format!("a large commit was too slow, so a batch takes at most {} of the requests until {until}", self.max_requests)
     }
 }
 

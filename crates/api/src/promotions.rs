@@ -5,23 +5,29 @@ use serde::{Deserialize, Serialize};
 use super::deploys::ChangedValue;
 use super::named::Named;
 
-#[derive(Debug, Serialize)]
-#[serde(tag = "action", rename = "plan_promotion")]
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(tag = "action", rename = "plan_promotion", deny_unknown_fields)]
 pub struct PlanPromotion {
     pub target_key: String,
+    #[serde(default)]
     pub from: String,
+    #[serde(default)]
     pub to: String,
+    #[serde(default)]
     pub services: Vec<String>,
+    #[serde(default)]
     pub all: bool,
     /// Also promote the versions that are not applied in the source.
+    #[serde(default)]
     pub unapplied: bool,
     /// Also promote the versions that the destination has rolled back, or has replaced by a hotfix.
+    #[serde(default)]
     pub rolled_back: bool,
-    /// Also promote a version if the environments name different images. A server of 0.5.0 refuses this member, and the next.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    /// Also promote a version if the environments name different images.
+    #[serde(default)]
     pub other_image: bool,
     /// Also change a value that YAML aliases repeat.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[serde(default)]
     pub anchors: bool,
 }
 
@@ -47,7 +53,6 @@ pub struct PromotedService {
     /// Sentences that a person should read before the promotion.
     pub notes: Vec<String>,
     /// So many of the notes name something that still differs after the promotion.
-    #[serde(default)]
     pub left_behind: usize,
     /// The keys of the destination.
     pub values: Vec<ChangedValue>,

@@ -54,6 +54,9 @@ pub struct RequestAnswer {
     pub may_return: bool,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub keeps_hold: bool,
+    /// Only in the answer to a withdrawal: the request had a hold in force, which ends with it.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub ends_hold: bool,
     pub merge_request: Option<MergeRequestView>,
     pub binding: Option<Binding>,
     /// Of a grant or a revoke: whether its subject has the access now, also if another request has changed it.

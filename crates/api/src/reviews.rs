@@ -41,7 +41,6 @@ pub struct DueReview {
 pub struct NewDecisions {
     pub verdict: ReviewVerdict,
     pub accesses: Vec<SeenAccess>,
-    #[serde(default)]
     pub comment: Option<String>,
 }
 

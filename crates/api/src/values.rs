@@ -4,8 +4,8 @@ use edits::{Format, Step};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-#[derive(Debug, Serialize)]
-#[serde(tag = "action", rename = "get")]
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(tag = "action", rename = "get", deny_unknown_fields)]
 pub struct GetValue {
     pub target_key: String,
     pub path: String,

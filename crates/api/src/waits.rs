@@ -10,7 +10,7 @@ use model::freeze::Frozen;
 use model::state::FILE_UNREAD;
 use serde::Deserialize;
 
-use crate::{ActiveBatch, PIPELINE_FAILS, Paused, Waits};
+use crate::{ActiveBatch, PIPELINE_FAILS, Paused, SmallerBatches, Waits};
 
 /// The stored state of a partition and of one of its requests. Times are RFC 3339, in UTC.
 #[derive(Debug, Clone, Default, Deserialize)]
@@ -22,6 +22,7 @@ pub struct Situation {
     /// Seconds until the pause ends; `None`: an operator ends it.
     pub pause_s: Option<i64>,
     pub frozen: Option<Frozen>,
+    pub smaller_batches: Option<SmallerBatches>,
     /// Also true if the request passes the freeze.
     #[serde(default)]
     pub is_in_freeze: bool,
@@ -203,6 +204,12 @@ pub fn budget_reason(situation: &Situation) -> Option<&'static str> {
 fn delay_reason(situation: &Situation) -> Option<String> {
     if let Some(reason) = budget_reason(situation) {
         return Some(reason.to_owned());
+    }
+
+    if let Some(smaller) = &situation.smaller_batches
+        && !situation.is_hold
+    {
+        return Some(smaller.in_words(&smaller.until));
     }
 
     let Situation { min_requests, max_wait_s, .. } = situation;

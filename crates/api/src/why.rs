@@ -5,7 +5,7 @@ use model::ids::BatchId;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::Paused;
+use super::{Paused, SmallerBatches};
 
 /// Input of the action `why`.
 #[derive(Debug, Serialize)]
@@ -71,6 +71,9 @@ pub struct WhyFacts {
     /// Why Muster expects to reject a waiting change.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub warning: Option<String>,
+    /// Only for a waiting request.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub smaller_batches: Option<SmallerBatches>,
     /// Why `recover` would refuse to let this FAILED request wait again.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cannot_wait_again: Option<String>,

@@ -78,7 +78,7 @@ impl<'f> File<'f> {
 
     /// Whether the place gets its value through a YAML alias or a merge key.
     pub(crate) fn is_repeated(&self, place: &Edit) -> bool {
-        self.has_aliases() && edits::is_repeated(self.path, self.text, &self.with_format(place))
+        self.has_aliases() && self.reader.borrow_mut().parsed.is_repeated(self.path, self.text, &self.with_format(place))
     }
 
     pub(crate) fn with_format(&self, place: &Edit) -> Edit {

@@ -78,10 +78,20 @@ fn sets_an_image(table: &Table, key: &Key, environment: &str) -> bool {
     key.place.as_ref().and_then(kustomize_image).is_some() && cells.any(|cell| table.overrides_a_value(cell))
 }
 
-/// A hold whose value an environment gets in `before`, and no longer in `after`. A held tag also protects its digest, and the other way round.
+fn holds_key(hold: &Mark, key: &Key) -> bool {
+    hold.path == key.path && hold.each_place().any(|place| place.touches(ChangedPlace(key.place.as_ref())))
+}
+
+/// How often a later file of this environment overrides a key of the hold.
+fn overrides_of(table: &Table, hold: &Mark, environment: &str) -> usize {
+    let cells = table.lines.iter().flat_map(|line| &line.cells).filter(|cell| cell.chain.environment == environment);
+    let overridden = cells.flat_map(|cell| cell.value.overridden().iter().chain(cell.partner.iter().flat_map(Layers::overridden)));
+    overridden.filter(|key| holds_key(hold, &table.known.keys[**key])).count()
+}
+
+/// A hold from whose key an environment gets its value in `before`. In `after`, it gets another value, or the same from another key.
+/// A held tag also protects its digest, and the other way round.
 pub fn passed_hold<'p>(before: &'p Table, after: &Table, holds: &'p [Mark]) -> Option<(&'p Mark, &'p str)> {
-    let holds_key =
-        |hold: &Mark, key: &Key| hold.path == key.path && hold.each_place().any(|place| place.touches(ChangedPlace(key.place.as_ref())));
     before.lines.iter().filter(|line| line.part.is_some()).flat_map(|line| &line.cells).find_map(|cell| {
         let deciding = || cell.value.deciding().iter().chain(cell.partner.iter().flat_map(Layers::deciding));
         let hold = holds.iter().find(|hold| deciding().any(|key| holds_key(hold, &before.known.keys[*key])))?;
@@ -89,7 +99,8 @@ pub fn passed_hold<'p>(before: &'p Table, after: &Table, holds: &'p [Mark]) -> O
         let environment = cell.chain.environment.as_str();
         let [old, new] = [before, after].map(|table| received(table, before.key(cell), environment, |_, _| true));
         let [had_image, has_image] = [before, after].map(|table| sets_an_image(table, before.key(cell), environment));
-        (old != new || had_image && !has_image).then_some((hold, environment))
+        let is_overridden = overrides_of(after, hold, environment) > overrides_of(before, hold, environment);
+        (old != new || had_image && !has_image || is_overridden).then_some((hold, environment))
     })
 }
 

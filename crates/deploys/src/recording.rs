@@ -122,7 +122,8 @@ fn of_aliases(places: &Places, path: &str, before: &str, own: &[(&OperationId, &
     if !own.iter().any(|(_, edit)| edit.anchors) {
         return Vec::new();
     }
-    let written = own.iter().map(|(_, edit)| *edit).filter(|edit| !edits::is_repeated(path, before, edit));
+    let mut parsed = edits::Parsed::default();
+    let written = own.iter().map(|(_, edit)| *edit).filter(|edit| !parsed.is_repeated(path, before, edit));
     let Some(after) = edits::apply(path, Some(before), &[written.cloned().collect()]).text else { return Vec::new() };
 
     let declared = Declared { versions: Vec::new(), format: own[0].1.format };

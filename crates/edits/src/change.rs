@@ -12,6 +12,7 @@ use crate::{Action, Cause, Edit, Order, Step, describe, folded, hcl, parts};
 
 /// Applies one edit. Returns the edits that undo it, in the order in which to apply them; none if nothing had to change.
 pub(crate) fn change(tree: &mut Tree, index: &mut Index, document: usize, edit: &Edit) -> Result<Vec<Edit>, Cause> {
+    edit.check_steps()?;
     keeps_selector(edit)?;
     let (spot, around) = locate(tree, index, document, edit)?;
     let back = match &edit.action {

@@ -4,7 +4,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::{Map, Value};
 
 use crate::number::written;
-use crate::{Format, parts};
+use crate::{Cause, Format, MAX_STEPS, parts};
 
 /// One change of one place in one file.
 ///
@@ -44,6 +44,12 @@ pub struct Edit {
 }
 
 impl Edit {
+    /// # Errors
+    /// If `at` has more than [`MAX_STEPS`] steps.
+    pub fn check_steps(&self) -> Result<(), Cause> {
+        if self.at.len() > MAX_STEPS { Err(Cause::TooDeep { steps: self.at.len() }) } else { Ok(()) }
+    }
+
     /// Whether it uses a way to name or write a place that only a change may use, because a revoke could not always undo it.
     pub fn is_only_for_changes(&self) -> bool {
         let has_such_format = matches!(self.format, Some(Format::Env | Format::Dockerfile | Format::Text));
@@ -118,7 +124,7 @@ struct Members {
     format: Option<Format>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     document: Option<Document>,
-    /// Written if `at` has a step into a text. Release a482c83 would take that step for a key, and this member makes it refuse the edit.
+    /// Written if `at` has a step into a text. It has no effect, but the hash by which a repeated request is known includes it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     in_text: bool,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]

@@ -15,7 +15,7 @@ pub(crate) fn read(text: &str) -> Result<Tree, Cause> {
         other => other,
     })?;
     match tree.documents.len() {
-        1 => Ok(tree),
+        1 => Ok(tree.with_closed_texts()),
         count => Err(Cause::NoDocument { reason: format!("it has {count} documents") }),
     }
 }

@@ -89,3 +89,6 @@ pub const MAX_FILE_BYTES: usize = 4 * 1024 * 1024;
 
 /// A file with more entries is refused: reading it takes about half a kilobyte of memory for each entry.
 pub const MAX_ENTRIES: usize = 150_000;
+
+/// An edit with more steps in `at` is refused: each step can add a level to the file, and each level takes room on the stack.
+pub const MAX_STEPS: usize = 100;

@@ -7,7 +7,8 @@ use serde_json::{Map, Value};
 
 use crate::change::expect;
 use crate::images::{ImageRef, is_tag, is_word};
-use crate::locate::{follow, name};
+use crate::index::Index;
+use crate::locate::{follow_by, name};
 use crate::tree::{Kind, Tree};
 use crate::unfit::Unfit;
 use crate::{Action, Cause, Edit, Step, describe};
@@ -56,9 +57,9 @@ pub(crate) fn range(text: &str, part: &str) -> Option<Range<usize>> {
 }
 
 /// For an edit that sets a part: the edit that sets the whole text.
-pub(crate) fn of_whole_text(tree: &mut Tree, document: usize, edit: &Edit) -> Result<Option<Edit>, Cause> {
+pub(crate) fn of_whole_text(tree: &mut Tree, index: &mut Index, document: usize, edit: &Edit) -> Result<Option<Edit>, Cause> {
     let ((at, Some(part)), Action::Set(value)) = (split(&edit.at), &edit.action) else { return Ok(None) };
-    let (id, []) = follow(tree, document, at)? else { return Err(Cause::Absent { what: describe::place(at) }) };
+    let (id, []) = follow_by(tree, Some(index), document, at)? else { return Err(Cause::Absent { what: describe::place(at) }) };
     let Kind::Text(text) = &tree.nodes[id].kind else {
         return Err(Cause::WrongType { expected: "a text", found: name(&tree.nodes[id].kind) });
     };

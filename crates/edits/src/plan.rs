@@ -230,7 +230,7 @@ impl Open {
             // Refuses a variable that the file defines twice.
             follow(tree, document, &edit.at)?;
         }
-        let whole = parts::of_whole_text(tree, document, edit)?;
+        let whole = parts::of_whole_text(tree, &mut self.index, document, edit)?;
         let back = change(tree, &mut self.index, document, whole.as_ref().unwrap_or(edit))?;
         if edit.named.as_ref().is_some_and(|named| !documents::is_named(tree, document, named)) {
             return Err(Cause::NotWritable { reason: "the edit changes the kind or the name that selects its document".into() });

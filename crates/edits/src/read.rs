@@ -2,7 +2,7 @@
 
 use serde_json::{Map, Value, json};
 
-use crate::change::identity;
+use crate::change::{change, identity};
 use crate::index::Index;
 use crate::locate::follow_by;
 use crate::tree::{Id, Kind, Pair, Tree};
@@ -39,13 +39,7 @@ pub fn documents_resolved(path: &str, text: &str, format: Option<Format>) -> Res
 
 /// Whether the place gets its value through a YAML alias or a merge key. Then only an edit of the anchor can change it.
 pub fn is_repeated(path: &str, text: &str, edit: &Edit) -> bool {
-    if !text.contains('*') {
-        return false;
-    }
-    let action = Action::Set("any".into());
-    let edit = Edit { action, was: None, create: true, anchors: true, anchored_value: true, ..edit.clone() };
-    let outcome = crate::apply(path, Some(text), &[vec![edit]]).outcomes.pop();
-    matches!(outcome, Some(Err(Refusal { cause: Cause::Shared | Cause::Inherited { .. }, .. })))
+    Parsed::default().is_repeated(path, text, edit)
 }
 
 /// The value at the place of an edit, whatever its action is. `None`: the file does not have the place.
@@ -88,6 +82,24 @@ impl Parsed {
     /// As [`entries_at`].
     pub fn entry_at(&mut self, path: &str, text: &str, edit: &Edit) -> Result<Option<Value>, Refusal> {
         value_in(self, path, text, edit, entry)
+    }
+
+    /// As [`is_repeated`].
+    pub fn is_repeated(&mut self, path: &str, text: &str, edit: &Edit) -> bool {
+        if self.0.is_none() && !text.contains('*') {
+            return false;
+        }
+        let Ok((tree, index)) = self.tree(path, text, edit.format) else { return false };
+
+        let action = Action::Set("any".into());
+        let edit = Edit { action, was: None, create: true, anchors: true, anchored_value: true, ..edit.clone() };
+        let Ok(Some(document)) = crate::documents::choose(tree, &edit) else { return false };
+
+        let now = tree.now();
+        let outcome = parts::of_whole_text(tree, index, document, &edit)
+            .and_then(|whole| change(tree, index, document, whole.as_ref().unwrap_or(&edit)));
+        tree.undo_to(now);
+        matches!(outcome, Err(Cause::Shared | Cause::Inherited { .. }))
     }
 
     /// Whether the file has a YAML alias. A file that cannot be read has none.

@@ -24,6 +24,8 @@ pub enum Cause {
     TooLarge { bytes: usize },
     #[error("the file has about {entries} entries, and at most {} can be edited", crate::MAX_ENTRIES)]
     TooMany { entries: usize },
+    #[error("\"at\" has {steps} steps, but the limit is {}", crate::MAX_STEPS)]
+    TooDeep { steps: usize },
     #[error("the file name does not show the format; {}: yaml, json, toml, hcl, lines, env, dockerfile or text", Advice::NameFormat)]
     UnknownFormat,
     #[error("an earlier edit reads this file as {other}; all edits of a file must have the same \"format\"")]

@@ -112,7 +112,7 @@ impl<'p> Rollback<'p> {
                 Return::Value(edit) => edit.clone(),
             };
             let number = document(&mut now, &mut then, edit).ok_or_else(|| documents::which(&now))?;
-            let whole = parts::of_whole_text(&mut now, number, edit)?;
+            let whole = parts::of_whole_text(&mut now, &mut crate::index::Index::default(), number, edit)?;
             let mut own = Edit { document: Some(number), named: None, create: true, ..whole.clone().unwrap_or_else(|| edit.clone()) };
             // A file with one value has no key to remove.
             if own.at.is_empty() && own.action == Action::Unset {

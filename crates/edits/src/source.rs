@@ -104,6 +104,11 @@ impl<'t> Source<'t> {
     }
 }
 
+/// The number of the line that has this byte, counted from 1.
+pub(crate) fn line_of(text: &str, at: usize) -> usize {
+    text.bytes().take(at).filter(|byte| *byte == b'\n').count() + 1
+}
+
 fn to_line_end(rest: &[u8]) -> usize {
     rest.iter().position(|byte| *byte == b'\n').unwrap_or(rest.len())
 }

@@ -4,10 +4,9 @@ use std::collections::HashSet;
 
 use crate::keep::{ByEntry, moves};
 use crate::rewrite::{Writer, rewrite};
-use crate::source::{Comments, Source};
-use crate::tree::Tree;
-use crate::verify::say_the_same;
-use crate::{Advice, Cause, Format, MAX_ENTRIES, MAX_FILE_BYTES, hcl, json, lines, single, toml, variables, yaml};
+use crate::source::{Comments, Source, line_of};
+use crate::tree::{Id, Tree};
+use crate::{Advice, Cause, Format, MAX_ENTRIES, MAX_FILE_BYTES, hcl, json, lines, single, toml, variables, verify, yaml};
 
 /// Some editors write this mark at the start of a file. It is not part of the text, and edits keep it.
 pub(crate) const BYTE_ORDER_MARK: char = '\u{feff}';
@@ -39,16 +38,21 @@ pub(crate) fn read(format: Format, file: &str) -> Result<Tree, Cause> {
         // A name may appear twice there. Only an edit of that name is refused.
         Format::Env | Format::Dockerfile => return variables::read(text, format == Format::Dockerfile).map_err(unreadable),
     };
-    let tree = tree.map_err(|reason| unreadable(reason + &template(text).unwrap_or_default()))?;
-    match repeated_key(&tree) {
-        Some(key) => Err(unreadable(format!("the key {key:?} appears twice in one map"))),
-        None => Ok(tree),
-    }
+    let advice = || template(text).or_else(|| if format == Format::Yaml { yaml::spaces::advice(text) } else { None });
+    let tree = tree.map_err(|reason| unreadable(reason + &advice().unwrap_or_default()))?;
+
+    let Some(key) = repeated_key(&tree) else { return Ok(tree) };
+    let name = tree.text(key).unwrap_or_default();
+    let line = line_of(text, tree.start(key).unwrap_or_default());
+    Err(unreadable(format!("the key {name:?} appears twice in one map, the second time in line {line}")))
 }
 
 /// Writes the changes of a tree into its original file. Returns the text only if reading it gives the same tree.
 pub(crate) fn write(format: Format, file: &str, tree: &Tree) -> Result<String, Cause> {
     let text = file.trim_start_matches(BYTE_ORDER_MARK);
+    if let Some(reason) = yaml::spaces::lookalike(tree) {
+        return Err(Cause::NotWritable { reason });
+    }
     // If the single entries of a replaced list or map cannot be written, it is written as a whole.
     let written = match ByEntry::of(tree).map(|by_entry| write_by_entry(format, text, by_entry)) {
         Some(Ok(written)) => written,
@@ -66,16 +70,25 @@ fn write_by_entry(format: Format, text: &str, mut by_entry: ByEntry) -> Result<S
     for (list, order) in by_entry.orders {
         by_entry.tree.nodes[list].sequence = Some(order);
     }
-    read_back(format, &reordered, &by_entry.tree)?;
+    read_back(format, &reordered, &by_entry.tree, text)?;
     Ok(reordered)
 }
 
 /// The new text, and the tree that reading it gives.
 fn write_tree(format: Format, text: &str, tree: &Tree) -> Result<(String, Tree), Cause> {
     let (writer, comments) = writer(format);
-    let written = rewrite(tree, &Source::new(text, comments), writer)?;
-    let reads_back = read_back(format, &written, tree)?;
-    Ok((written, reads_back))
+    let source = Source::new(text, comments);
+    let written = rewrite(tree, &source, writer)?;
+    match read_back(format, &written, tree, text) {
+        Ok(reads_back) => Ok((written, reads_back)),
+        // A block text that now ends the file needs its line end, although the file had none.
+        Err(cause) if format == Format::Yaml && !written.ends_with('\n') => {
+            let ended = written + source.line_end;
+            let reads_back = read_back(format, &ended, tree, text).map_err(|_| cause)?;
+            Ok((ended, reads_back))
+        }
+        Err(cause) => Err(cause),
+    }
 }
 
 fn writer(format: Format) -> (&'static dyn Writer, Comments) {
@@ -91,17 +104,14 @@ fn writer(format: Format) -> (&'static dyn Writer, Comments) {
     }
 }
 
-/// Reads a written text, and refuses it unless it has the value of `wanted`.
-fn read_back(format: Format, written: &str, wanted: &Tree) -> Result<Tree, Cause> {
+/// Reads a written text, and refuses it unless it has the value of `wanted`, which comes from the text `before`.
+fn read_back(format: Format, written: &str, wanted: &Tree, before: &str) -> Result<Tree, Cause> {
     let reads_back = read(format, written).map_err(|cause| match cause {
         Cause::Unreadable { reason, .. } => Cause::NotWritable { reason: format!("the file would not be readable: {reason}") },
         other => other,
     })?;
-    if say_the_same(wanted, &reads_back) {
-        Ok(reads_back)
-    } else {
-        Err(Cause::NotWritable { reason: "the file would have a different content".into() })
-    }
+    verify::check(wanted, &reads_back, before).map_err(|reason| Cause::NotWritable { reason })?;
+    Ok(reads_back)
 }
 
 /// Counts commas and line ends, which separate the entries in every format. A comma at the end of a line counts once.
@@ -133,10 +143,10 @@ fn template(text: &str) -> Option<String> {
     ))
 }
 
-fn repeated_key(tree: &Tree) -> Option<&str> {
+fn repeated_key(tree: &Tree) -> Option<Id> {
     (0..tree.nodes.len()).find_map(|map| {
         let mut seen = HashSet::new();
-        let keys = tree.pairs(map).iter().filter_map(|pair| tree.text(pair.key));
-        keys.filter(|key| *key != "<<").find(|key| !seen.insert(*key))
+        let mut keys = tree.pairs(map).iter().map(|pair| pair.key);
+        keys.find(|key| tree.text(*key).is_some_and(|name| name != "<<" && !seen.insert(name)))
     })
 }

@@ -23,6 +23,8 @@ pub(crate) struct Tree {
     pub text: String,
     /// The line with the column names of a table. It stays the first line.
     pub heading: Option<Id>,
+    /// The YAML block text whose last line ends the file without a line end. Some programs add one to the text, and others do not.
+    pub open_text: Option<Id>,
     /// The HCL blocks without labels. One such block alone is a map, and also a list of one item.
     pub blocks: HashSet<Id>,
     /// The names by which edits removed entries.
@@ -122,6 +124,17 @@ impl Tree {
     pub fn add(&mut self, kind: Kind, place: Option<NodeSpan>) -> Id {
         self.nodes.push(Node { kind, place, tag: None, anchor: None, gone: false, replaces: None, sequence: None });
         self.nodes.len() - 1
+    }
+
+    /// For a document inside a text, whose end is not that of the file.
+    pub fn with_closed_texts(self) -> Self {
+        Self { open_text: None, ..self }
+    }
+
+    /// The first byte of the node in the text, or of the node that it replaces.
+    pub fn start(&self, id: Id) -> Option<usize> {
+        let node = &self.nodes[id];
+        node.place.or_else(|| self.nodes[node.replaces?].place).map(|place| place.start)
     }
 
     pub fn at(&self, slot: Slot) -> Id {

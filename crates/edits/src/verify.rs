@@ -3,25 +3,60 @@
 use std::collections::HashMap;
 
 use crate::embedded;
+use crate::source::line_of;
 use crate::tree::{Id, Kind, Pair, Shape, Tree};
 
 /// Whether both trees have the same value. Anchors may have other numbers, but must connect the same nodes; the order
 /// of keys does not matter.
 pub(crate) fn say_the_same(wanted: &Tree, read: &Tree) -> bool {
-    wanted.documents.len() == read.documents.len() && {
-        let mut pairing = Pairing { wanted, read, anchors: HashMap::new() };
-        wanted.documents.iter().zip(&read.documents).all(|(a, b)| pairing.equal(*a, *b))
-    }
+    compare(wanted, read).is_ok()
+}
+
+/// As [`say_the_same`]. The error says where and why `read` differs. `text` is the one that `wanted` was read from.
+pub(crate) fn check(wanted: &Tree, read: &Tree, text: &str) -> Result<(), String> {
+    let Err(nodes) = compare(wanted, read) else { return Ok(()) };
+    let line = nodes.iter().find_map(|(id, _)| wanted.start(*id)).map_or(1, |at| line_of(text, at));
+    let innermost = nodes.first().copied();
+
+    let other_tag = innermost.and_then(|(a, b)| read.nodes[b].tag.as_ref().filter(|tag| wanted.nodes[a].tag.as_ref() != Some(tag)));
+    Err(if let Some(tag) = other_tag {
+        format!("line {line} has the YAML tag {tag}, which would also apply to the new value; edit the file by hand")
+    } else if innermost.is_some_and(|(id, _)| wanted.open_text == Some(id)) {
+        format!("the block text in line {line} ends the file without a line end, and would get one; add it by hand first")
+    } else {
+        format!("the file would have a different content, because of the way in which line {line} is written; edit the file by hand")
+    })
+}
+
+/// The error has the first nodes that differ, and then the nodes around them.
+fn compare(wanted: &Tree, read: &Tree) -> Result<(), Vec<(Id, Id)>> {
+    let mut pairing = Pairing::of(wanted, read);
+    let is_same =
+        wanted.documents.len() == read.documents.len() && wanted.documents.iter().zip(&read.documents).all(|(a, b)| pairing.equal(*a, *b));
+    if is_same { Ok(()) } else { Err(pairing.different) }
 }
 
 struct Pairing<'t> {
     wanted: &'t Tree,
     read: &'t Tree,
     anchors: HashMap<usize, usize>,
+    different: Vec<(Id, Id)>,
 }
 
-impl Pairing<'_> {
+impl<'t> Pairing<'t> {
+    fn of(wanted: &'t Tree, read: &'t Tree) -> Self {
+        Self { wanted, read, anchors: HashMap::new(), different: Vec::new() }
+    }
+
     fn equal(&mut self, a: Id, b: Id) -> bool {
+        let is_equal = (self.wanted.open_text == Some(a)) == (self.read.open_text == Some(b)) && self.has_same_value(a, b);
+        if !is_equal {
+            self.different.push((a, b));
+        }
+        is_equal
+    }
+
+    fn has_same_value(&mut self, a: Id, b: Id) -> bool {
         let x = &self.wanted.nodes[a];
         let y = &self.read.nodes[b];
         if x.tag != y.tag || x.anchor.is_some() != y.anchor.is_some() {
@@ -32,7 +67,7 @@ impl Pairing<'_> {
         }
         if let (Some(document), Kind::Text(text)) = (self.wanted.embedded.get(&a).filter(|document| document.writable), &y.kind) {
             let Ok(read) = embedded::read(text) else { return false };
-            return Pairing { wanted: self.wanted, read: &read, anchors: HashMap::new() }.equal(document.root, read.documents[0]);
+            return Pairing::of(self.wanted, &read).equal(document.root, read.documents[0]);
         }
         match (&x.kind, &y.kind) {
             (Kind::Alias(a), Kind::Alias(b)) => self.anchors.get(a) == Some(b),

@@ -6,6 +6,7 @@ mod lines;
 mod place;
 mod quote;
 mod read;
+pub(crate) mod spaces;
 
 use crate::layout::{self, Dialect, Line};
 use crate::rewrite::{Change, Parent, Writer};
@@ -49,6 +50,13 @@ fn fill_root(change: &mut Change<'_>, text: Option<Id>, old: Id, new: Id) {
     change.splice.cut(place.start..place.end);
     if place.start < place.end {
         let indent = text.map_or(0, |_| source.line_indent(place.start).len());
+        // The first key must start its line: a tab or `---` may precede brackets, but no key.
+        if text.is_none() {
+            change.splice.cut(source.spaces_before(place.start)..place.start);
+            if !source.starts_line(place.start) {
+                change.splice.put(place.start, source.line_end);
+            }
+        }
         return change.splice.put(place.start, emit::entries(change, new, indent));
     }
     let (at, indent) = match text.map(|text| change.place(text)) {

@@ -37,7 +37,6 @@ impl AccessLayout {
     /// From the columns of a partition. The error says what is wrong with them.
     pub fn stored(path_template: &str, entry_template: Option<&str>) -> Result<Self, String> {
         let listing = entry_template.map(Listing::stored).transpose()?;
-        let path_template = if listing.is_some() { path_template.trim_start_matches(UNUSED_TEMPLATE_PREFIX) } else { path_template };
         Ok(Self { path_template: path_template.to_owned(), listing })
     }
 
@@ -123,24 +122,12 @@ pub fn folded(access: &Access) -> Access {
     Access { subject: edits::folded(&access.subject), target: edits::folded(&access.target) }
 }
 
-/// Releases up to 2a794981 store this prefix before the `path_template` of a partition with entries.
-pub(crate) const UNUSED_TEMPLATE_PREFIX: &str = "/";
-
 #[cfg(test)]
 mod tests {
     #![allow(clippy::unwrap_used)]
     use serde_json::json;
 
     use super::*;
-
-    #[test]
-    fn a_path_template_is_read_with_and_without_its_released_prefix() {
-        let listing = Listing::of_entry_template(json!({ "path": "teams/{target_key}.yaml", "value": "{subject_id}" })).unwrap();
-        let layout = AccessLayout { path_template: "access/{target_key}/{subject_id}".into(), listing: Some(listing.clone()) };
-        for column in ["access/{target_key}/{subject_id}", "/access/{target_key}/{subject_id}"] {
-            assert_eq!(AccessLayout::stored(column, Some(&listing.column())).unwrap(), layout);
-        }
-    }
 
     #[test]
     fn a_stored_edit_of_an_entry_template_gives_its_attributes() {

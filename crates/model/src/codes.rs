@@ -1,6 +1,7 @@
 //! What each code of a batch or a request means. Answers, the page, the command and chat messages take their sentences from here.
 
 pub const OFFBOARDED: &str = "offboarded";
+pub const ROUND_DIED: &str = "round_died";
 pub const PARTITION_REMOVED: &str = "partition_removed";
 
 /// A sentence names no person and no file, so every caller may read it. It fits a batch and the requests that were in it.
@@ -17,6 +18,7 @@ pub const SENTENCES: &[(&str, &str)] = &[
     ("branch_deleted", "the branch of the batch was deleted before the merge"),
     ("closed_by_us", "Muster's own user closed the batch on the forge"),
     ("commit_too_slow", "the forge took too long to give the files or to make the commit"),
+    ("commit_unfinished", "the forge began the commit, and did not finish it"),
     ("conflict", "the batch conflicts with a newer commit on the target branch"),
     ("dropped_from_train", "the pipeline of the merge train failed, and the forge removed the batch from the train"),
     ("failed_alone", "a job failed for this request alone, maybe by chance, so Muster tries it again"),
@@ -51,6 +53,7 @@ pub const SENTENCES: &[(&str, &str)] = &[
     ("commit_refused", "the forge refused the content of the commit"),
     ("empty", "all requests of the batch were rejected before the commit"),
     ("pipeline_failed", "the pipeline failed"),
+    (ROUND_DIED, "the process ended several times while it rendered the batch, for example because its memory was full"),
     // The request does not fit the target branch.
     ("base_mismatch", "a file is not in the state that the request expects"),
     ("base_missing", "the request would replace an existing file, and does not say which content it expects there"),

@@ -289,7 +289,7 @@ pub fn parse_branch(branch: &str) -> Option<(PartitionKey, ClaimToken)> {
     Some((PartitionKey::parse(partition).ok()?, ClaimToken::from_hex(token)?))
 }
 
-/// The key of a subject and a target in `change_pair`: the same for all spellings.
+/// The key of a subject and a target: the same for all spellings.
 pub fn pair_key(subject: &str, target: &str) -> String {
     hex::encode(crate::request::canonical::hash(&serde_json::json!([folded(subject), folded(target)])))
 }

@@ -11,6 +11,9 @@ use crate::portable::folded;
 /// Longest path, in bytes: the width of `request_path.path`.
 pub const PATH_BYTES_MAX: usize = 1024;
 
+/// Most folders above a file. A round keeps and reads the path of each.
+const FOLDERS_MAX: usize = 64;
+
 /// An old and a new path.
 pub type Move = (String, String);
 
@@ -90,14 +93,27 @@ pub fn check_names(path: &str) -> Result<(), String> {
     }
 }
 
+/// Checks the length of a path, and the number of its folders. Other work on a path can grow with the product of both.
+pub fn check_size(path: &str) -> Result<(), String> {
+    if path.len() > PATH_BYTES_MAX {
+        return refusal(path, &format!("is longer than {PATH_BYTES_MAX} bytes"));
+    }
+    if folders_above(path).count() > FOLDERS_MAX {
+        return refusal(path, &format!("has more than {FOLDERS_MAX} folders"));
+    }
+    Ok(())
+}
+
+fn refusal(path: &str, rule: &str) -> Result<(), String> {
+    Err(format!("path {:?} {rule}", path.chars().take(120).collect::<String>()))
+}
+
 /// Checks the form of one path; the error says which rule it breaks.
 pub fn check_path(path: &str) -> Result<(), String> {
-    let refuse = |rule: &str| Err(format!("path {:?} {rule}", path.chars().take(120).collect::<String>()));
+    check_size(path)?;
+    let refuse = |rule: &str| refusal(path, rule);
     if path.is_empty() {
         return refuse("is empty");
-    }
-    if path.len() > PATH_BYTES_MAX {
-        return refuse("is longer than 1024 bytes");
     }
     if path.starts_with('/') {
         return refuse("is absolute; give it relative to the root of the repository");
@@ -139,7 +155,8 @@ pub fn excluded(prefixes: &[String]) -> impl Iterator<Item = &str> {
 }
 
 pub fn included(prefixes: &[String]) -> impl Iterator<Item = &str> {
-    prefixes.iter().map(String::as_str).filter(move |prefix| !excluded(prefixes).any(|part| prefix.strip_prefix('!') == Some(part)))
+    let excludes = move |prefix: &str| prefix.strip_prefix('!').is_some_and(|part| prefixes.iter().any(|outer| contains(outer, part)));
+    prefixes.iter().map(String::as_str).filter(move |prefix| !excludes(prefix))
 }
 
 /// Whether `inner` is `outer` or lies below it, on a system that ignores letter case.

@@ -1,6 +1,6 @@
 //! Finds paths that some operating systems cannot check out. Git accepts any name, but Windows and macOS do not.
 
-use unicode_normalization::UnicodeNormalization;
+use icu_normalizer::DecomposingNormalizerBorrowed;
 
 const FORBIDDEN: [char; 7] = ['<', '>', ':', '"', '|', '?', '*'];
 /// Windows reads these names as devices, with any extension.
@@ -28,7 +28,7 @@ fn is_device(part: &str) -> bool {
 /// A text that is equal for paths that differ only by letter case, or by the encoding of an accent. Windows or macOS treat such paths as
 /// one.
 pub fn folded(path: &str) -> String {
-    path.nfd().flat_map(char::to_lowercase).collect()
+    DecomposingNormalizerBorrowed::new_nfd().normalize_iter(path.chars()).flat_map(char::to_lowercase).collect()
 }
 
 #[cfg(test)]

@@ -44,7 +44,7 @@ pub use purpose::{Purpose, Undoing};
 pub use renamed::{Rename, TargetFile};
 pub use replace::{is_same, replace};
 pub use stored::{LAYOUT_FILES, PathRow, place_of};
-pub use text::{other_than_json, text_of};
+pub use text::{other_than_json, text_of, unicode_of};
 pub use undo::{can_expire, tells_its_opposite, undo};
 pub use value_checks::text_mistake;
 pub use writes::{Base, FileChange, FileEdit, Touched, Writes, blob_id};

@@ -7,6 +7,7 @@ mod identity;
 mod judge;
 mod keys;
 mod missed_files;
+mod missed_targets;
 mod parse;
 mod pattern;
 mod persons;
@@ -159,13 +160,15 @@ impl Rule {
     /// Whether Muster knows who asks, so that the requester cannot approve. That is a person, or a program with its own name in `callers`.
     /// An approver can be behind a caller that only `operators` or a group lets in.
     pub fn knows_requester(&self, identity: &Identity) -> bool {
-        identity.person.is_some() || self.callers.iter().any(|callers| callers.is_program() && callers.include(identity, || false))
+        let names = |callers: &Callers| callers.is_program(identity.is_operator) && callers.include(identity, || false);
+        identity.person.is_some() || self.callers.iter().any(names)
     }
 
     /// As [`Self::knows_requester`], for a proposal, which does not keep the claims of its sender.
-    pub fn knows_sender(&self, principal: &Principal, requester: Option<&SubjectId>) -> bool {
-        let sender = Identity { kind: Kind::Token, person: requester.cloned(), ..Identity::named(principal.clone()) };
-        self.knows_requester(&sender) || self.callers.iter().any(|callers| matches!(callers, Callers::Claims(_)))
+    pub fn knows_sender(&self, principal: &Principal, requester: Option<&SubjectId>, is_operator: bool) -> bool {
+        let sender = Identity { kind: Kind::Token, person: requester.cloned(), is_operator, ..Identity::named(principal.clone()) };
+        let may_name = |callers: &Callers| matches!(callers, Callers::Claims(_)) && callers.is_program(is_operator);
+        self.knows_requester(&sender) || self.callers.iter().any(may_name)
     }
 
     pub fn has_approvers(&self) -> bool {

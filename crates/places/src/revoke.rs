@@ -19,6 +19,22 @@ pub(crate) struct Earlier<'e> {
     pub ended: usize,
 }
 
+/// A list or a parent that goes, because a revoke removes its last entry.
+struct Emptied<'s> {
+    entry: &'s ScannedEntry,
+    /// It is at the first so many steps of the entry's list.
+    steps: usize,
+}
+
+impl Emptied<'_> {
+    /// Whether it is, or contains, what the first `steps` of this node name.
+    fn contains(&self, node: &Node, steps: usize) -> bool {
+        let own = &self.entry.node;
+        let is_same_document = own.path == node.path && own.document == node.document;
+        is_same_document && self.steps <= steps && own.at[..self.steps] == node.at[..self.steps]
+    }
+}
+
 impl Survey<'_> {
     pub fn revoke(&self, wish: &Wish, earlier: &Earlier<'_>) -> Result<Plan, String> {
         let access = &wish.access;
@@ -97,54 +113,66 @@ impl Survey<'_> {
         !required.is_empty() && required.iter().all(|one| one.as_ref().is_some_and(|one| self.is_lost(subject, one, revoked, &chain)))
     }
 
+    /// Removes each emptied list or parent as a whole, and the other entries one by one.
     fn remove_all(&self, plan: &mut Plan, removed: &[&ScannedEntry], earlier: &Earlier<'_>) {
-        // For each entry that empties its list: the number of steps to the outermost list or parent that goes.
-        let mut emptied: Vec<(&ScannedEntry, usize)> = Vec::new();
+        let mut emptied = Vec::new();
         let mut counted = BTreeSet::new();
-        for found in removed.iter().filter(|found| counted.insert((container(&found.node, found.node.at.len()), found.position))) {
-            let place = self.place(found);
-            if place.shape == Shape::File {
+        for &entry in removed {
+            let is_new = counted.insert((container(&entry.node, entry.node.at.len()), entry.position));
+            if is_new && self.place(entry).shape != Shape::File {
+                emptied.extend(self.count_removal(plan, entry, earlier));
+            }
+        }
+        let goes_anyway = |node: &Node, steps: usize| emptied.iter().any(|outer| outer.contains(node, steps));
+
+        for entry in removed {
+            if !goes_anyway(&entry.node, entry.node.at.len()) {
+                plan.remove(self.place(entry), entry, Removes::AnyAttributes);
+            }
+        }
+
+        for &Emptied { entry, steps } in &emptied {
+            if goes_anyway(&entry.node, steps - 1) {
                 continue;
             }
-            let node = &found.node;
-            let person = place.steps_to_person(node).unwrap_or(node.at.len());
-            let mut outermost = None;
-            for steps in (0..=node.at.len()).rev() {
-                let key = container(node, steps);
-                let before = earlier.growth.get(&key).copied().unwrap_or_default();
-                let growth = plan.growth.entry(key).or_default();
-                *growth -= 1;
-                let is_empty = node.sizes[steps].checked_add_signed(before + *growth) == Some(0);
-                if !place.removes_empty
-                    || !is_empty
-                    || node.is_fragile
-                    || steps < person.max(1)
-                    || node.at[steps - 1] == Step::Key(YAML.to_owned())
-                {
-                    break;
-                }
-                outermost = Some(steps);
-            }
-            emptied.extend(outermost.map(|steps| (*found, steps)));
-        }
-        let goes_with = |node: &Node, steps: usize, (outer, end): &(&ScannedEntry, usize)| {
-            *end <= steps
-                && outer.node.path == node.path
-                && outer.node.document == node.document
-                && outer.node.at[..*end] == node.at[..*end]
-        };
-        for found in removed.iter().filter(|found| !emptied.iter().any(|outer| goes_with(&found.node, found.node.at.len(), outer))) {
-            plan.remove(self.place(found), found, Removes::AnyAttributes);
-        }
-        for (found, steps) in emptied.iter().filter(|(found, steps)| !emptied.iter().any(|outer| goes_with(&found.node, steps - 1, outer)))
-        {
-            let place = self.place(found);
-            let node = &found.node;
-            plan.push(&node.path, removal_at(place, node, *steps));
+            let place = self.place(entry);
+            plan.push(&entry.node.path, removal_at(place, &entry.node, steps));
             if !place.is_below_person() {
-                plan.closes.insert(folded(&found.access.target));
+                plan.closes.insert(folded(&entry.access.target));
             }
         }
+    }
+
+    /// Lowers the size of the entry's list. If the list then goes, it also lowers the size of its parent, and so on. Returns the outermost
+    /// one that goes.
+    fn count_removal<'s>(&self, plan: &mut Plan, entry: &'s ScannedEntry, earlier: &Earlier<'_>) -> Option<Emptied<'s>> {
+        let mut outermost = None;
+        for steps in (0..=entry.node.at.len()).rev() {
+            let key = container(&entry.node, steps);
+            let before = earlier.growth.get(&key).copied().unwrap_or_default();
+            let growth = plan.growth.entry(key).or_default();
+            *growth -= 1;
+
+            let is_empty = entry.node.sizes[steps].checked_add_signed(before + *growth) == Some(0);
+            if !is_empty || !self.goes_when_empty(entry, steps) {
+                break;
+            }
+            outermost = Some(Emptied { entry, steps });
+        }
+        outermost
+    }
+
+    /// The top of a document always stays, also that of YAML inside a text. So does all that is above the person.
+    fn goes_when_empty(&self, entry: &ScannedEntry, steps: usize) -> bool {
+        let place = self.place(entry);
+        let node = &entry.node;
+        if !place.removes_empty || node.is_fragile {
+            return false;
+        }
+
+        let is_top = steps == 0 || node.at[steps - 1] == Step::Key(YAML.to_owned());
+        let is_above_person = steps < place.steps_to_person(node).unwrap_or(node.at.len());
+        !is_top && !is_above_person
     }
 
     fn add_leaver(&self, plan: &mut Plan, found: &ScannedEntry, is_last: bool, wish: &Wish) -> Result<(), String> {

@@ -25,7 +25,8 @@ function withdrawButton(one, path, effect) {
     confirmThen("Withdraw this request?", parts(), "Withdraw", async () => {
       /** @type {Request | Proposal} */
       const answer = await (await call(path, { method: "DELETE" })).json();
-      return answer.status === "WITHDRAWN" ? "The request is withdrawn." : "Muster has noted that you withdraw the request.";
+      const result = answer.status === "WITHDRAWN" ? "The request is withdrawn." : "Muster has noted that you withdraw the request.";
+      return "ends_hold" in answer ? `${result} Its hold ends, so jobs can change its keys again.` : result;
     }));
 }
 
@@ -34,7 +35,7 @@ export function withdrawRequest(request) {
   if (!request.may_withdraw || request.withdraw_requested) return null;
   const effect = request.status === "IN_BATCH"
     ? "The request is already in a batch. If the batch merges, Muster undoes a grant, but no other request."
-    : "Muster will not make this change.";
+    : `Muster will not make this change.${request.keeps_hold ? " Its hold ends, so jobs can change its keys again." : ""}`;
   return withdrawButton(request, `requests/${request.operation_id}`, effect);
 }
 

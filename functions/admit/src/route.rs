@@ -3,6 +3,7 @@
 use adapters::Request;
 use adapters::problem::Problem;
 use http::Method;
+use model::input_error::InputError;
 use percent_encoding::percent_decode_str;
 
 use crate::AdmitState;
@@ -35,6 +36,9 @@ macro_rules! routes {
         }
     };
 }
+
+/// Most bytes of a path with its query. API Gateway has a lower limit.
+const ADDRESS_BYTES_MAX: usize = 16 * 1024;
 
 const PAGE: &str = "/";
 const SIGN_IN: &str = "/sign-in";
@@ -73,6 +77,10 @@ routes! { |state, caller, id, request|
 }
 
 pub(crate) async fn answer_to(state: &AdmitState, request: &Request) -> Answered {
+    if request.uri().path_and_query().is_some_and(|address| address.as_str().len() > ADDRESS_BYTES_MAX) {
+        let why = format!("the path and the query have more than {ADDRESS_BYTES_MAX} bytes, which is the limit");
+        return Err(problems::invalid(vec![InputError::general(why)]));
+    }
     let path = crate::web::gateway::of(request).and_then(|gateway| gateway.path.as_deref()).unwrap_or(request.uri().path());
     let method = request.method();
     let (pattern, id) = find(method, path)?;

@@ -5,7 +5,7 @@
 use std::time::{Duration, Instant};
 
 use adapters::queue::causes;
-use migrations::{Fence, Owner};
+use migrations::Owner;
 use serde_json::{Value, json};
 
 use crate::{Migrator, with_causes};
@@ -66,8 +66,7 @@ async fn prepare(migrator: Result<&Migrator, &str>, request: &Value) -> Result<(
         Owner::Stack(other) => return Err(used_by(&other, stack)),
         Owner::Unknown => return Err(used_by("another installation of Muster", stack)),
     };
-    let (applied, names) = users.migrate(is_new.then_some(Fence::On)).await?;
-    // This comes last, so that the next attempt after a failure still adds the fence.
+    let (applied, names) = users.migrate().await?;
     if is_new {
         migrations::set_owner(database(), stack).await.map_err(with_causes)?;
     }

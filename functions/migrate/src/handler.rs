@@ -10,7 +10,6 @@ use std::collections::BTreeMap;
 use adapters::config::{Addresses, MigrateConfig, SecretKey, secret_of};
 use adapters::queue::{SdkConfig, causes};
 use adapters::secret::DatabaseSecret;
-use migrations::Fence;
 use mysql_async::Opts;
 use serde_json::{Value, json};
 use shared::BoxFuture;
@@ -79,55 +78,36 @@ struct Users {
 
 impl Users {
     /// Returns the names of the applied migrations and of the users. The schema and the rights of a later release stay.
-    async fn migrate(&self, fence: Option<Fence>) -> Result<(Vec<String>, Vec<String>), String> {
+    async fn migrate(&self) -> Result<(Vec<String>, Vec<String>), String> {
         let database = || self.administrator.clone();
         let is_newer = migrations::is_newer(database()).await.map_err(with_causes)?;
         let applied = if is_newer { Vec::new() } else { migrations::apply_to(database()).await.map_err(with_causes)? };
         let users = migrations::create_users(database(), &self.roles).await.map_err(with_causes)?;
-        if let Some(wanted) = fence {
-            migrations::set_fence_of(database(), wanted).await.map_err(with_causes)?;
-        }
         Ok((applied, users))
     }
 }
 
 /// Applies the missing migrations, then creates the users. A repeated call changes only passwords that have changed in the secrets. Takes
-/// `{}`; returns `{"outcome": "done", "applied": […], "version", "users": […]}`. With `{"fence": true}` or `{"fence": "all"}` it also adds
-/// the fence, and `{"fence": false}` lifts it. The answer repeats `fence`.
+/// `{}`; returns `{"outcome": "done", "applied": […], "version", "users": […]}`. The member `fence` has no effect; the
+/// manual of 0.7.0 tells scripts to send it.
 ///
 /// # Errors
 /// A sentence that says what could not be read or done. Earlier steps stay done.
 pub fn handle(migrator: &Migrator, event: Value) -> BoxFuture<'_, Result<Value, lambda_runtime::Error>> {
     Box::pin(async move {
-        let fence = match &event["fence"] {
-            Value::Bool(true) => Some(Fence::On),
-            Value::String(word) if word == "all" => Some(Fence::On),
-            Value::Bool(false) => Some(Fence::Off),
-            _ => None,
-        };
-        if !(event.is_null() || event == fence.map_or_else(|| json!({}), |_| json!({ "fence": event["fence"] }))) {
-            return Err(r#"migrate accepts only the event {}, {"fence": true}, {"fence": "all"} or {"fence": false}"#.into());
+        if ![Value::Null, json!({}), json!({ "fence": true }), json!({ "fence": false })].contains(&event) {
+            return Err("migrate accepts only the event {}".into());
         }
         let (applied, users) = match &migrator.config.addresses {
-            Addresses::Given(url) => {
-                let applied = migrations::apply(url.expose()).await.map_err(with_causes)?;
-                if let Some(wanted) = fence {
-                    migrations::set_fence(url.expose(), &[], wanted).await.map_err(with_causes)?;
-                }
-                (applied, Vec::new())
-            }
+            Addresses::Given(url) => (migrations::apply(url.expose()).await.map_err(with_causes)?, Vec::new()),
             Addresses::Secrets(_) | Addresses::Generated { .. } => {
                 let users = migrator.users().await?;
                 migrations::create_database(&users.administrator).await.map_err(with_causes)?;
-                users.migrate(fence).await?
+                users.migrate().await?
             }
         };
         tracing::info!(event = "migrated", applied = applied.len(), users = users.len());
-        let mut answer = json!({ "outcome": "done", "applied": applied, "version": migrations::versions().last(), "users": users });
-        if fence.is_some() {
-            answer["fence"] = event["fence"].clone();
-        }
-        Ok(answer)
+        Ok(json!({ "outcome": "done", "applied": applied, "version": migrations::versions().last(), "users": users }))
     })
 }
 

@@ -1,9 +1,10 @@
 //! Remembers how a receiver has failed, and decides whether it gets another call.
 //!
 //! One failed call does not show whether the event or the receiver is at fault. So a few more events are tried, and the rest waits for
-//! the next sweep. This memory only saves calls and orders them: a process that has lost it loses no event.
+//! the next sweep. There each of them gets its first call, unless the calls take long. This memory only saves calls and orders them: a
+//! process that has lost it loses no event.
 
-use std::collections::VecDeque;
+use std::collections::{HashSet, VecDeque};
 use std::time::{Duration, Instant};
 
 use adapters::outbound::Undelivered;
@@ -20,6 +21,8 @@ const REMEMBERED_EVENTS_MAX: usize = 10_000;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Try {
     First,
+    /// A first try that has already waited once, because the receiver counted as down.
+    Overdue,
     Repeated,
 }
 
@@ -32,6 +35,8 @@ pub struct Failures {
     silence: Option<(Instant, String)>,
     /// Ids of the refused events. The one that was tried last is at the end.
     refused: VecDeque<String>,
+    /// Ids of the events whose first try is overdue.
+    overdue: HashSet<String>,
 }
 
 /// The failed calls since the last success.
@@ -41,6 +46,8 @@ struct InARow {
     since: Instant,
     all: u32,
     first_tries: u32,
+    /// The first tries that took long, or at which the receiver asked for a wait.
+    slow_first_tries: u32,
     last_error: String,
 }
 
@@ -54,13 +61,14 @@ impl Failures {
     }
 
     /// Why a message must wait, if the receiver counts as down. Only first tries can stop a first try. So events that the receiver
-    /// always refuses do not delay new ones.
+    /// always refuses do not delay new ones. Only slow ones can stop it twice, so a good event does not wait behind a hundred bad ones.
     pub fn reason_to_wait(&mut self, next: Try, now: Instant) -> Option<Undelivered> {
         self.in_a_row.take_if(|count| now >= count.since + COUNTED_FOR);
         let count = self.in_a_row.as_ref()?;
 
         let failed = match next {
             Try::First => count.first_tries,
+            Try::Overdue => count.slow_first_tries,
             Try::Repeated => count.all,
         };
         if failed < IN_A_ROW_MAX {
@@ -81,6 +89,24 @@ impl Failures {
         self.refused.iter().position(|refused| refused == id)
     }
 
+    /// The try of a message that the receiver has not refused.
+    pub fn first_try_of(&self, ids: &[&str]) -> Try {
+        if ids.iter().any(|id| self.overdue.contains(*id)) { Try::Overdue } else { Try::First }
+    }
+
+    /// Whether a first try was slow since the last success. Then only a few calls are left.
+    pub fn is_slow(&self) -> bool {
+        self.in_a_row.as_ref().is_some_and(|count| count.slow_first_tries > 0)
+    }
+
+    pub fn note_not_sent(&mut self, ids: &[&str]) {
+        // Another process may have sent some of them since.
+        if self.overdue.len() >= REMEMBERED_EVENTS_MAX {
+            self.overdue.clear();
+        }
+        self.overdue.extend(ids.iter().map(|id| (*id).to_owned()));
+    }
+
     pub fn note_accepted(&mut self, ids: &[&str]) {
         self.in_a_row = None;
         self.silence = None;
@@ -97,17 +123,34 @@ impl Failures {
 
     /// Counts a call that has failed as if the receiver were down.
     pub fn count(&mut self, failed: Try, begun: Instant, error: &str) {
-        let count = self.in_a_row.get_or_insert(InARow { since: begun, all: 0, first_tries: 0, last_error: String::new() });
+        let count =
+            self.in_a_row.get_or_insert(InARow { since: begun, all: 0, first_tries: 0, slow_first_tries: 0, last_error: String::new() });
         count.all += 1;
-        if failed == Try::First {
+        if failed != Try::Repeated {
             count.first_tries += 1;
         }
         error.clone_into(&mut count.last_error);
     }
 
+    /// As [`count`](Self::count), for a call that has cost much time.
+    pub fn count_slow(&mut self, failed: Try, begun: Instant, error: &str) {
+        self.count(failed, begun, error);
+        if let Some(count) = &mut self.in_a_row
+            && failed != Try::Repeated
+        {
+            count.slow_first_tries += 1;
+        }
+    }
+
     /// No event can be the cause, so no other one is tried.
     pub fn note_unreachable(&mut self, now: Instant, error: &str) -> Undelivered {
-        self.in_a_row = Some(InARow { since: now, all: IN_A_ROW_MAX, first_tries: IN_A_ROW_MAX, last_error: error.to_owned() });
+        self.in_a_row = Some(InARow {
+            since: now,
+            all: IN_A_ROW_MAX,
+            first_tries: IN_A_ROW_MAX,
+            slow_first_tries: IN_A_ROW_MAX,
+            last_error: error.to_owned(),
+        });
         not_sent(error, COUNTED_FOR)
     }
 
@@ -117,6 +160,9 @@ impl Failures {
 
     fn forget(&mut self, ids: &[&str]) {
         self.refused.retain(|refused| !ids.contains(&refused.as_str()));
+        for id in ids {
+            self.overdue.remove(*id);
+        }
     }
 }
 

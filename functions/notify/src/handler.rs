@@ -116,14 +116,19 @@ impl<C: Clock> Notifier<C> {
         let (refused, others): (Vec<_>, Vec<_>) = wanted.partition(|(at, _)| places[*at].is_some());
 
         let mut results = vec![Ok(()); events.len()];
-        for (next, group) in [(Try::First, others), (Try::Repeated, refused)] {
+        for (were_refused, group) in [(false, others), (true, refused)] {
             let mut messages = VecDeque::from(message::of(self.config.form, &group, self.config.public_url.as_deref()));
             while let Some(Message { covers, body }) = messages.pop_front() {
                 let ids: Vec<&str> = covers.iter().map(|at| events[*at].0.as_str()).collect();
+                let next = if were_refused { Try::Repeated } else { self.failures().first_try_of(&ids) };
                 let result = self.send(&ids, &body, next, limits).await;
 
-                if next == Try::Repeated && result.is_err() {
-                    messages.make_contiguous().sort_by_key(|message| places[message.covers[0]]);
+                match (next, &result) {
+                    (Try::Repeated, Err(_)) => messages.make_contiguous().sort_by_key(|message| places[message.covers[0]]),
+                    (Try::First, Err(Undelivered::NotSent { .. })) => self.failures().note_not_sent(&ids),
+                    // The time does not allow a call for each event. Neighbours often fail alike, so the newest one goes next.
+                    (Try::Overdue, Err(_)) if self.failures().is_slow() && !messages.is_empty() => messages.rotate_right(1),
+                    _ => {}
                 }
                 for at in covers {
                     results[at] = result.clone();
@@ -153,7 +158,7 @@ impl<C: Clock> Notifier<C> {
 
             let asks_to_wait = matches!(answer, Answer::AsksToWait(..));
             if let (Answer::AsksToWait(error, _), Some(_)) = (&answer, &refusal) {
-                self.failures().count(next, begun, error);
+                self.failures().count_slow(next, begun, error);
             }
             let result = self.note(answer, ids, next, begun);
             if !asks_to_wait || refusal.is_some() {
@@ -203,8 +208,8 @@ impl<C: Clock> Notifier<C> {
                 Undelivered::Failed(error)
             }
             Answer::TooSlow(error) => {
-                failures.count(tried, begun, &error);
-                if tried == Try::First {
+                failures.count_slow(tried, begun, &error);
+                if tried != Try::Repeated {
                     failures.note_silence(now, &error);
                 }
                 Undelivered::Failed(error)

@@ -18,8 +18,7 @@ pub fn is_task(event: &Value) -> bool {
 /// What waits, and what to do.
 pub fn lines(event: &Value, escape: Escape) -> Vec<String> {
     let text = |name: &str| plain(field(event, name), escape, TEXT_BYTES_MAX);
-    // The relay of release 0.2.0 adds no repository.
-    let repository = text(if event["repository"].is_string() { "repository" } else { "partition" });
+    let repository = text("repository");
     match field(event, "type") {
         "partition.paused" if field(event, "cause") == "pipeline_fails" => vec![
             format!("Muster has paused the partition {} of {repository}: {}", text("partition"), text("reason")),

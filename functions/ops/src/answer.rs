@@ -29,6 +29,18 @@ impl From<StoreError> for Halt {
     }
 }
 
+impl From<InputError> for Halt {
+    fn from(error: InputError) -> Self {
+        vec![error].into()
+    }
+}
+
+impl From<Vec<InputError>> for Halt {
+    fn from(errors: Vec<InputError>) -> Self {
+        Self::Refused(OpsAnswer::malformed(errors))
+    }
+}
+
 impl Halt {
     /// A refusal that shows no state.
     pub fn refused(reason: impl std::fmt::Display) -> Self {
@@ -64,7 +76,7 @@ impl OpsAnswer {
         Self::of(Outcome::Refused, Change { before: state.clone(), after: state }, None).and(refusal)
     }
 
-    /// The event was not understood. `errors` lists all mistakes in it.
+    /// The event was not understood.
     pub fn malformed(errors: Vec<InputError>) -> Self {
         let problems = InputError::sentences(&errors);
         let reason = format!("the event was not carried out; correct these problems: {}", problems.join("; "));

@@ -7,8 +7,9 @@ mod access;
 mod answer;
 mod checks;
 mod direct;
-mod fields;
+mod event;
 mod follow;
+mod limits;
 mod operate;
 mod settings;
 mod values;
@@ -27,8 +28,9 @@ pub use checks::audit::{Breaches, seen_twice};
 pub use checks::doctor::Deployment;
 use checks::{audit, doctor, trial};
 pub use direct::Direct;
-pub use fields::Fields;
+use event::Event;
 use follow::{log, looks, why};
+pub use limits::ORDER_BYTES_MAX;
 use operate::{accept, batches, operations, pause, plan, recover, reopen, retention};
 use settings::{partitions, removal, rules, split, targets};
 use values::{get, plan_promotion, sequence, try_rollback};
@@ -44,14 +46,11 @@ pub enum Kind {
 
 /// Makes the list of actions and the function that calls them from the same lines, so that no action is without its call.
 macro_rules! actions {
-    (|$relay:ident, $fields:ident, $stop_at:ident| $($kind:ident $name:literal => $call:expr,)+) => {
+    (|$relay:ident, $event:ident, $stop_at:ident| $($kind:ident $name:literal => $call:expr,)+) => {
         /// All actions.
         pub const ACTIONS: &[(&str, Kind)] = &[$(($name, Kind::$kind)),+];
 
-        async fn act($relay: &Relay, action: &str, mut $fields: Fields, $stop_at: Instant) -> Answered {
-            if ACTIONS.contains(&(action, Kind::Reads)) {
-                $fields.skip_signature();
-            }
+        async fn act($relay: &Relay, action: &str, $event: Event, $stop_at: Instant) -> Answered {
             match action {
                 $($name => $call.await.map_err(Halt::from),)+
                 other => Ok(unknown(&shortened(other))),
@@ -60,45 +59,45 @@ macro_rules! actions {
     };
 }
 
-actions! { |relay, fields, stop_at|
-    Reads "status" => looks::status(relay, fields),
-    Reads "show" => looks::show(relay, fields),
-    Reads "why" => why::why(relay, fields),
-    Reads "plan" => plan::show(relay, fields),
-    Reads "get" => get::value(relay, fields, None),
-    Reads "try_rollback" => try_rollback::run(relay, fields, None),
-    Reads "plan_promotion" => Box::pin(plan_promotion::run(relay, fields, None)),
-    Reads "doctor" => doctor::examine(relay, fields, stop_at),
-    Writes "trial" => trial::run(relay, fields, stop_at),
-    Reads "list_partitions" => partitions::list(relay, fields),
-    Reads "list_targets" => targets::list(relay, fields),
-    Reads "list_rules" => rules::list(relay, fields),
-    Reads "log" => log::list(relay, fields),
-    Writes "set_partition" => partitions::set(relay, fields, stop_at),
-    Writes "reset_sequence" => sequence::reset(relay, fields),
-    Writes "split_partition" => split::split(relay, fields),
-    Writes "remove_partition" => Box::pin(removal::remove(relay, fields, stop_at)),
-    Writes "set_target" => targets::set(relay, fields, stop_at),
-    Writes "set_rules" => rules::set(relay, fields, stop_at),
-    Writes "pause" => pause::pause(relay, fields),
-    Writes "resume" => pause::resume(relay, fields),
-    Writes "abort" => batches::end(relay, fields, batches::ABORT, stop_at),
-    Writes "requeue" => batches::end(relay, fields, batches::REQUEUE, stop_at),
-    Writes "unblock" => batches::unblock(relay, fields, stop_at),
-    Writes "accept" => accept::accept(relay, fields, stop_at),
-    Writes "withdraw" => operations::withdraw(relay, fields),
-    Writes "recover" => recover::recover(relay, fields),
-    Writes "reopen" => reopen::reopen(relay, fields),
-    Writes "adopt" => adopt::adopt(relay, fields, stop_at),
-    Writes "offboard" => offboard::offboard(relay, fields, stop_at),
-    Writes "unlock" => persons::unlock(relay, fields),
-    Writes "bind" => persons::bind(relay, fields),
-    Writes "link" => names::link(relay, fields),
-    Writes "unlink" => names::unlink(relay, fields),
-    Reads "drift" => drift::drift(relay, fields, stop_at),
-    Writes "audit" => audit::audit(relay, fields, stop_at),
-    Writes "purge" => retention::purge(relay, fields, stop_at),
-    Writes "forget" => forget::forget(relay, fields, stop_at),
+actions! { |relay, event, stop_at|
+    Reads "status" => looks::status(relay, event),
+    Reads "show" => looks::show(relay, event),
+    Reads "why" => why::why(relay, event),
+    Reads "plan" => plan::show(relay, event),
+    Reads "get" => get::value(relay, event, None),
+    Reads "try_rollback" => try_rollback::run(relay, event, None),
+    Reads "plan_promotion" => Box::pin(plan_promotion::run(relay, event, None)),
+    Reads "doctor" => doctor::examine(relay, event, stop_at),
+    Writes "trial" => trial::run(relay, event, stop_at),
+    Reads "list_partitions" => partitions::list(relay, event),
+    Reads "list_targets" => targets::list(relay, event),
+    Reads "list_rules" => rules::list(relay, event),
+    Reads "log" => log::list(relay, event),
+    Writes "set_partition" => partitions::set(relay, event, stop_at),
+    Writes "reset_sequence" => sequence::reset(relay, event),
+    Writes "split_partition" => split::split(relay, event),
+    Writes "remove_partition" => Box::pin(removal::remove(relay, event, stop_at)),
+    Writes "set_target" => targets::set(relay, event, stop_at),
+    Writes "set_rules" => rules::set(relay, event, stop_at),
+    Writes "pause" => pause::pause(relay, event),
+    Writes "resume" => pause::resume(relay, event),
+    Writes "abort" => batches::abort(relay, event, stop_at),
+    Writes "requeue" => batches::requeue(relay, event, stop_at),
+    Writes "unblock" => batches::unblock(relay, event, stop_at),
+    Writes "accept" => accept::accept(relay, event, stop_at),
+    Writes "withdraw" => operations::withdraw(relay, event),
+    Writes "recover" => recover::recover(relay, event),
+    Writes "reopen" => reopen::reopen(relay, event),
+    Writes "adopt" => adopt::adopt(relay, event, stop_at),
+    Writes "offboard" => offboard::offboard(relay, event, stop_at),
+    Writes "unlock" => persons::unlock(relay, event),
+    Writes "bind" => persons::bind(relay, event),
+    Writes "link" => names::link(relay, event),
+    Writes "unlink" => names::unlink(relay, event),
+    Reads "drift" => drift::drift(relay, event, stop_at),
+    Writes "audit" => audit::audit(relay, event, stop_at),
+    Writes "purge" => retention::purge(relay, event, stop_at),
+    Writes "forget" => forget::forget(relay, event, stop_at),
 }
 
 /// Most time for a backlog of events; the next round or sweep continues.
@@ -127,12 +126,15 @@ pub fn handle(relay: &Relay, event: Value, stop_at: Instant) -> BoxFuture<'_, Re
                 );
             }
         };
+        if let Some(mistake) = limits::exceeded(&event) {
+            return Ok(OpsAnswer::malformed(vec![mistake]).into_value(Some(&shortened(&action))));
+        }
         if let Some(refusal) = persons::refusal(relay, &action, event.get("actor")).await? {
             return Ok(refusal.into_value(Some(&shortened(&action))));
         }
         let relay = &relay.until(stop_at);
         // Boxed, because the states of all actions nest too deeply for the compiler to lay them out as one value.
-        let acting = Box::pin(async { act(relay, &action, Fields::new(event), stop_at).await.or_else(Halt::into_answer) });
+        let acting = Box::pin(async { act(relay, &action, Event::new(event), stop_at).await.or_else(Halt::into_answer) });
         let answer = relay.under_one_circuit(acting).await?;
         if answer.is("done")
             && publishes_events(&action)
@@ -155,12 +157,14 @@ pub async fn get_for(
     mut event: serde_json::Map<String, Value>,
 ) -> Result<Value, StoreError> {
     let action = event.remove("action").unwrap_or_default();
-    let mut fields = Fields::new(event);
-    fields.skip_signature();
+    if let Some(mistake) = limits::exceeded(&event) {
+        return Ok(OpsAnswer::malformed(vec![mistake]).into_value(None));
+    }
+    let event = Event::new(event);
     let (name, answered) = match action.as_str() {
-        Some(name @ "try_rollback") => (name, Box::pin(try_rollback::run(relay, fields, Some(caller))).await),
-        Some(name @ "plan_promotion") => (name, Box::pin(plan_promotion::run(relay, fields, Some(caller))).await),
-        _ => ("get", Box::pin(get::value(relay, fields, Some(caller))).await),
+        Some(name @ "try_rollback") => (name, Box::pin(try_rollback::run(relay, event, Some(caller))).await),
+        Some(name @ "plan_promotion") => (name, Box::pin(plan_promotion::run(relay, event, Some(caller))).await),
+        _ => ("get", Box::pin(get::value(relay, event, Some(caller))).await),
     };
     Ok(answered.or_else(Halt::into_answer)?.into_value(Some(name)))
 }

@@ -18,7 +18,7 @@ use model::ids::{PartitionKey, Principal};
 use model::input_error::InputError;
 use model::rules::Identity;
 use model::rules::rights::{About, Act, Rights};
-use ops::Deployment;
+use ops::{Deployment, ORDER_BYTES_MAX};
 use pipeline::relay::Relay;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
@@ -34,6 +34,7 @@ pub const READS_PATH: &str = "/ops/read";
 
 const NOT_AN_OPERATOR: ProblemType = ProblemType { status: 403, name: "not-an-operator", title: "Only operators may do this" };
 const INVALID_REQUEST: ProblemType = ProblemType { status: 400, name: "invalid-request", title: "The request is not valid" };
+const TOO_LARGE: ProblemType = ProblemType { status: 413, name: "too-large", title: "The body is too large" };
 const UNAVAILABLE: ProblemType = ProblemType { status: 503, name: "unavailable", title: "The database cannot be reached" };
 const RETRY_S: u32 = 5;
 
@@ -67,6 +68,11 @@ async fn order(state: &OrdersState, request: &Request, stop_at: Instant) -> Resu
     let signed_in = Caller::checked(&state.api, request, false).await?;
     let caller = &*signed_in.identity;
     let relay = &state.relay;
+    let bytes = request.body().len();
+    if bytes > ORDER_BYTES_MAX {
+        let why = format!("nothing was done, because the body has {bytes} bytes and the limit is {ORDER_BYTES_MAX}");
+        return Err(TOO_LARGE.because(why).with("bytes", bytes).with("bytes_max", ORDER_BYTES_MAX));
+    }
     let document: Value = serde_json::from_slice(request.body()).unwrap_or_default();
     let Heading { action } = Heading::deserialize(&document).unwrap_or_default();
     let mut parsed = if let Value::Object(event) = document { Some(event) } else { None };

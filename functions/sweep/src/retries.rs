@@ -54,7 +54,6 @@ pub(super) async fn retry_returns(relay: &Relay, report: &mut SweepReport, stop_
 async fn retry_return(relay: &Relay, due: DueReturn) -> Result<Handled, StoreError> {
     let refusal = match due.earlier()? {
         None => None,
-        Some(_) if due.is_old => Some("too_late"),
         Some(earlier) => match grant_again(relay, &due, earlier).await? {
             // The row stays until the next sweep. So a revoke that has just read the ended access still finds it, and reads again.
             AdmitOutcome::Admitted(_) | AdmitOutcome::Replayed(_) => return Ok(Handled::Left),

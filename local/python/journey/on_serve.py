@@ -43,7 +43,6 @@ class OnServe(Deployment):
         self.signing_keys = [f"whsec_{base64.b64encode(secrets.token_bytes(32)).decode()}" for _ in ("old", "new")]
 
     def open_to_team(self, callers: str) -> str:
-        self.installer.muster(f"migrate {self.database_option} --fence")
         settings = {
             "jwt_issuer": self.people.url,
             "jwt_audience": self.people.audience,

@@ -49,7 +49,7 @@ PARTS = {
     "growth": ["bench-growth", "ARGS=--counts"],  # rows and calls with a longer history and a larger repository
     "crowd": ["crowd"],  # thousands of requests for one file
     "failover": ["failover"],  # the loss of the primary database server
-    "release": ["test-release"],  # the previous release beside the new binary
+    "release": ["test-release"],  # the previous release on the new schema
     "fuzz": ["fuzz"],  # generated inputs for the readers of Git packs and of files
     "mariadb": ["test-mariadb"],  # the tests of the database on MariaDB 10.11
     "mutants": ["mutants"],  # the code without one guard, for each entry of tests/mutants.yaml

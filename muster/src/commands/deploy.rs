@@ -182,7 +182,7 @@ impl Options {
             )),
             // The rules name the target, which the user has not typed.
             "not-allowed" if is_no_target(target) => {
-                let message = api::older::refusals::without_target(failure.message(), target);
+                let message = api::sentences::refusals::without_target(failure.message(), target);
                 failure.reworded(options::with_hints(&message))
             }
             _ => options::named(&failure, options::OF_REQUEST),

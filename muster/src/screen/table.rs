@@ -96,13 +96,14 @@ fn parts(word: &str, wide: usize) -> Vec<String> {
 }
 
 fn shortened(word: &str, wide: usize) -> String {
-    let letters: Vec<char> = word.chars().collect();
-    if letters.len() <= wide {
+    if width(word) <= wide {
         return word.to_owned();
     }
-    let start = wide / 2;
-    let end = letters.len() - wide.saturating_sub(start + 1);
-    letters[..start].iter().chain(&['…']).chain(&letters[end..]).collect()
+    let cuts = || word.char_indices().map(|(at, _)| word.split_at(at));
+    let start = cuts().map(|(start, _)| start).take_while(|start| width(start) <= wide / 2).last().unwrap_or_default();
+    let room = wide.saturating_sub(width(start) + 1);
+    let end = cuts().rev().map(|(_, end)| end).take_while(|end| width(end) <= room).last().unwrap_or_default();
+    format!("{start}…{end}")
 }
 
 #[cfg(test)]

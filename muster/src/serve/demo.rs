@@ -66,10 +66,6 @@ pub async fn start(database: Option<&str>, forge: ForgeKind, samples: bool) -> R
         "the samples need a new database, but this one has Muster's tables; create another one, or leave out --database"
     );
     migrations::apply(&database_url).await?;
-    // Rules need the fence. Only a new database gets it, because an older version may use any other one, too.
-    if server.is_some() || samples {
-        migrations::set_fence(&database_url, &[], migrations::Fence::On).await?;
-    }
     let forge = SampleForge::start(forge.key().parse()?, PIPELINE_TAKES).await.context("the demo cannot start its forge")?;
     let forge = Arc::new(forge);
     let story = samples.then(Story::read).transpose()?;

@@ -63,7 +63,6 @@ impl Installed {
             keep_in(crate::home::cache()?);
             let prepare = async |url: &str| {
                 migrations::apply(url).await?;
-                migrations::set_fence(url, &[], migrations::Fence::On).await?;
                 anyhow::Ok(())
             };
             let own = database.insert(Kept::start(&installation.folder, upgrade, prepare).await?);

@@ -193,7 +193,7 @@ async fn a_reader_sees_who_approved_and_both_parties_read_that_a_request_shorten
     company.told("The grant of wiki for ann@x.org ends on 20").await;
     has(&company.run("rita", "accesses --target wiki", 0).await.out, &["\tbob@x.org\thandbook\n"]);
     has(
-        &company.run("rita", "log --person BOB@x.org --target wiki", 0).await.out,
+        &company.run("rita", "log --actor BOB@x.org --target wiki", 0).await.out,
         &["\tbob@x.org\tapprove\t", "\tann@x.org\twiki\tgrant\t"],
     );
     has(&company.run("bob", "log", 3).await.err, &["bob@x.org is not an operator; ask an operator\n"]);

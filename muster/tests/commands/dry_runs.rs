@@ -154,7 +154,7 @@ impl Site {
             let proposal = self.journey.world.proposed(&person(name), grant(name, target)).await;
             self.both(&format!("{line} -m end"), 0, proposal.as_str()).await;
         }
-        self.both("rules on -m again", 1, "no fence").await;
+        self.both("rules on -m again", 1, "muster-rules.yaml").await;
     }
 
     /// Both partitions have the teams `core` and `new`.

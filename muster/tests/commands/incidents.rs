@@ -131,7 +131,10 @@ async fn a_pause_and_a_freeze_name_what_still_runs_and_one_command_stops_all() {
 #[tokio::test]
 async fn a_pause_by_name_leaves_the_pause_for_a_fault_and_says_so() {
     let shop = Shop::new(&[]).await;
-    shop.journey.world.sql("UPDATE merge_partition SET pause_by = 'muster', pause_reason = 'the pipeline failed'", ()).await;
+    shop.journey
+        .world
+        .sql("UPDATE merge_partition SET pause_by = 'muster', pause_reason = 'the pipeline failed', pause_cause = 'fault'", ())
+        .await;
     shop.expect("pause default --until 1h -m maintenance", 0, "stays as it is, because Muster has found a fault: the pipeline failed")
         .await;
     shop.expect("resume --all -m over", 0, "`default` stays paused, because Muster has found a fault: the pipeline failed").await;

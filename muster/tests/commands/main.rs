@@ -18,6 +18,7 @@ mod events;
 mod examples;
 mod failover;
 mod forges;
+mod growth;
 mod histories;
 mod identities;
 mod importing;

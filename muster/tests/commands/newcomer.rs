@@ -108,7 +108,6 @@ async fn the_command_explains_the_usual_mistakes() {
     demo.until_idle().await;
     lists_stay_tables_at_80_columns(&demo).await;
     says(&demo, "muster accesses --person hana@example.com", "hana@example.com\tbilling-db").await;
-    says(&demo, "muster log --person bob@example.com", "For the records about this person, use --subject").await;
     the_history_promises_only_a_rollback_that_it_knows(&demo).await;
     a_doubtful_grant_gets_a_warning(&demo).await;
     a_wrong_value_is_shown_with_its_option(&demo).await;

@@ -1,4 +1,4 @@
-//! A server before 0.5.0 gets one message, whichever call has shown its age. One stand-in is both the API and Lambda.
+//! A server before 0.7.0 gets one message, whichever call has shown its age. One stand-in is both the API and Lambda.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -15,11 +15,10 @@ struct StandIn {
     url: String,
     version: &'static str,
     health_calls: AtomicU32,
-    offboardings: AtomicU32,
 }
 
 /// Below `/aws`, the caller is an operator only by AWS rights.
-async fn answer(State(server): State<Arc<StandIn>>, uri: Uri, sent: String) -> (StatusCode, Json<Value>) {
+async fn answer(State(server): State<Arc<StandIn>>, uri: Uri) -> (StatusCode, Json<Value>) {
     let (status, body) = match uri.path() {
         "/health" | "/aws/health" => {
             server.health_calls.fetch_add(1, Ordering::Relaxed);
@@ -28,15 +27,7 @@ async fn answer(State(server): State<Arc<StandIn>>, uri: Uri, sent: String) -> (
         "/aws/ops" => (StatusCode::FORBIDDEN, json!({ "message": "Forbidden" })),
         "/aws/stack" => (StatusCode::OK, json!({ "name": "old", "api_id": "a1", "callers_sign_in_with": "iam" })),
         "/2015-03-31/functions/old-ops/invocations" => (StatusCode::OK, json!({ "problems": ["an unknown field"] })),
-        "/ops" => {
-            server.offboardings.fetch_add(u32::from(sent.contains("offboard")), Ordering::Relaxed);
-            (StatusCode::OK, json!({ "outcome": "done" }))
-        }
-        "/sign-in" => (StatusCode::UNAUTHORIZED, json!({ "type": "/problems/unauthenticated", "detail": "a token is missing" })),
-        "/values/history" => {
-            let status = if uri.to_string().contains("shop") { "APPLIED" } else { "PENDING" };
-            (StatusCode::OK, json!({ "present": [{ "key": "tag" }], "changes": [{ "apply": { "status": status } }] }))
-        }
+        "/ops" => (StatusCode::OK, json!({ "outcome": "done" })),
         "/repositories" => (StatusCode::OK, json!({ "partitions": [] })),
         "/batches" => (StatusCode::OK, json!({ "batches": [], "next_cursor": null })),
         "/status" => (StatusCode::OK, json!({ "partitions": "another form" })),
@@ -50,7 +41,7 @@ impl StandIn {
     async fn start(version: &'static str) -> Arc<Self> {
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let url = format!("http://{}", listener.local_addr().expect("its address"));
-        let server = Arc::new(Self { url, version, health_calls: AtomicU32::new(0), offboardings: AtomicU32::new(0) });
+        let server = Arc::new(Self { url, version, health_calls: AtomicU32::new(0) });
         let router = Router::new().fallback(answer).with_state(Arc::clone(&server));
         tokio::spawn(async move { axum::serve(listener, router).await });
         server
@@ -70,18 +61,15 @@ impl StandIn {
 }
 
 fn assert_too_old(done: &Done) {
-    assert!(done.code == Some(2) && done.err.contains("has version 0.4.0, but this command needs 0.5.0 or later"), "{done:?}");
+    assert!(done.code == Some(2) && done.err.contains("has version 0.6.0, but this command needs 0.7.0 or later"), "{done:?}");
 }
 
 #[tokio::test]
 async fn a_failure_names_the_version_only_if_the_server_is_too_old() {
-    let old = StandIn::start("0.4.0").await;
-    let supported = StandIn::start("0.5.0").await;
+    let old = StandIn::start("0.6.0").await;
+    let supported = StandIn::start("0.7.0").await;
     for (line, code, cause) in [
         ("set shop.yaml replicas=3", 2, "an unknown member"),
-        ("login", 3, "token"),
-        ("get shop.yaml tag --applied", 4, "has no value"),
-        ("get cart.yaml tag --applied", 4, "is known to be applied"),
         ("holds", 4, "an unknown path"),
         ("status", 2, "cannot read the answer"),
         ("offboard ann -m left", 2, "lacks the member obstacles"),
@@ -96,20 +84,8 @@ async fn a_failure_names_the_version_only_if_the_server_is_too_old() {
 }
 
 #[tokio::test]
-async fn an_old_server_gets_no_order_to_offboard() {
-    let old = StandIn::start("0.4.0").await;
-    assert_too_old(&old.run("offboard ann -m left").await);
-    assert_eq!(old.offboardings.load(Ordering::Relaxed), 0);
-}
-
-#[tokio::test]
-async fn the_page_does_not_start_for_an_old_server() {
-    assert_too_old(&StandIn::start("0.4.0").await.run("page").await);
-}
-
-#[tokio::test]
 async fn a_command_that_is_understood_does_not_ask_for_the_version() {
-    let server = StandIn::start("0.5.0").await;
+    let server = StandIn::start("0.7.0").await;
     let done = server.run("batches").await;
     assert_eq!((done.code, server.health_calls.load(Ordering::Relaxed)), (Some(0), 0), "{done:?}");
 }

@@ -72,8 +72,7 @@ async fn resume_all_leaves_a_pause_that_reports_a_fault() {
     }
 
     says(&server, "pause --all -m incident", "Paused `asia`, `default`, `eu`, `us`. `muster resume --all -m REASON` ends the pause.").await;
-    journey.world.sql("UPDATE merge_partition SET pause_by = ? WHERE partition_key = 'us'", (model::ids::Principal::muster(),)).await;
-    journey.world.sql("UPDATE merge_partition SET pause_reason = 'the audit found broken: I1' WHERE partition_key = 'asia'", ()).await;
+    journey.world.sql("UPDATE merge_partition SET pause_cause = 'fault' WHERE partition_key IN ('us', 'asia')", ()).await;
     says(&server, "resume --all --dry-run -m over", "Nothing was changed. The command would resume `default`, `eu`.").await;
     let resumed = command(&server, "resume --all -m over").await.out;
     assert!(resumed.starts_with("Resumed `default`, `eu`.") && resumed.matches("stays paused").count() == 2, "{resumed}");

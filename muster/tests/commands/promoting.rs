@@ -3,6 +3,7 @@
 mod charts;
 mod folders;
 mod growth;
+mod holds;
 mod inherited;
 mod layouts;
 mod one_sided;

@@ -1,5 +1,6 @@
 //! Tests of the binary that are quick enough for `make test`.
 
+mod limits;
 mod manual;
 mod metrics;
 mod page;

@@ -14,6 +14,7 @@ use tokio::time::timeout;
 
 /// Far more than any step takes on a loaded machine. There, a `setup` with Muster's own MySQL can take more than a minute.
 const LIMIT: Duration = Duration::from_secs(300);
+const SERVE: [&str; 3] = ["serve", "--listen", "127.0.0.1:0"];
 const SECRET: &str = "secret-of-the-webhook";
 /// To read the root certificates of the machine would take most of a command's time. Nobody has the key of this one.
 const ROOT_CERTIFICATE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/commands/root.pem");
@@ -55,7 +56,18 @@ impl Server {
 
     /// As [`Self::start`], for another binary.
     pub async fn start_binary(binary: &str, journey: &Journey, settings: &[(&str, &str)]) -> Self {
-        let mut command = command_of(binary, &["serve", "--listen", "127.0.0.1:0"]);
+        Self::start_command(command_of(binary, &SERVE), journey, settings).await
+    }
+
+    /// As [`Self::start`]. The process ends if it needs more memory than this.
+    pub async fn start_capped(mebibytes: u32, journey: &Journey) -> Self {
+        let script = format!("ulimit -d {} && exec \"$0\" \"$@\"", mebibytes * 1024);
+        let command = command_of("sh", &[&["-c", &script, env!("CARGO_BIN_EXE_muster")][..], &SERVE].concat());
+        // The stack of each thread counts too.
+        Self::start_command(command, journey, &[("TOKIO_WORKER_THREADS", "2")]).await
+    }
+
+    async fn start_command(mut command: Command, journey: &Journey, settings: &[(&str, &str)]) -> Self {
         command.env("DATABASE_URL", journey.world.url()).env("GITLAB_URL", journey.forge.url()).env("GITLAB_TOKEN", TOKEN);
         command.env("WEBHOOK_TOKEN", SECRET).env("ROUND_EVERY_S", "1").env("SWEEP_EVERY_S", "1").envs(settings.iter().copied());
         let server = Self::of(command).await;

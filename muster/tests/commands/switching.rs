@@ -1,4 +1,4 @@
-//! An administrator adds the fence, and an operator turns the rules of a partition on and off.
+//! An operator turns the rules of a partition on and off.
 
 use muster_tests::journey::Journey;
 
@@ -20,7 +20,7 @@ fn expect(done: Done, code: i32, words: &str) {
 }
 
 #[tokio::test]
-async fn rules_go_on_after_the_fence_and_doctor_warns_while_they_are_off() {
+async fn rules_go_on_and_doctor_warns_while_they_are_off() {
     let journey = Journey::new().await;
     let token = run(muster(&["token", "ana", "--operator", "--json"])).await.json();
     let file = tempfile::NamedTempFile::new().expect("a file");
@@ -34,12 +34,9 @@ async fn rules_go_on_after_the_fence_and_doctor_warns_while_they_are_off() {
         command.env("MUSTER_TOKEN", token["token"].as_str().expect("a token"));
         run(command).await
     };
-    let migrate = async |flag: &str| run(muster(&["migrate", "--database", journey.world.url(), flag])).await;
     let warning = "warning\trules.default\tthe partition has no rules";
     assert!(operate(&["doctor"]).await.out.contains(warning));
     expect(operate(&["rules", "show"]).await, 0, "No partition has rules");
-    expect(operate(&["rules", "on", "-m", "owners decide"]).await, 1, "muster migrate --fence");
-    expect(migrate("--fence").await, 0, "has the fence");
     expect(operate(&["rules", "on", "-m", "owners decide"]).await, 1, "has no file muster-rules.yaml");
 
     let commit = journey.forge.push_as("kim", "main", &[("muster-rules.yaml", Some(RULES))], "Add rules").await.expect("a push");
@@ -58,14 +55,12 @@ async fn rules_go_on_after_the_fence_and_doctor_warns_while_they_are_off() {
     expect(operate(&["forget", "bob@example.com", "-m", "has left", "--dry-run"]).await, 0, "partition default names the person");
 
     expect(operate(&["rules", "off", "-m", "rollback"]).await, 0, "The open proposal");
-    expect(migrate("--fence-all").await, 0, "has the fence");
-    expect(migrate("--no-fence").await, 0, "has no fence");
 }
 
 #[tokio::test]
 async fn rules_on_and_doctor_report_a_role_that_no_place_has() {
     let journey = Journey::new().await;
-    expect(run(muster(&["migrate", "--database", journey.world.url(), "--fence"])).await, 0, "has the fence");
+    expect(run(muster(&["migrate", "--database", journey.world.url(), "--fence"])).await, 0, "the schema is up to date");
     let rules = format!("{RULES}    roles: [reader]\n");
     let files = [("muster-rules.yaml", Some(rules.as_str())), ("teams/billing-db.yaml", Some("members: [ann]\n"))];
     journey.forge.push_as("kim", "main", &files, "Add rules").await.expect("a push");

@@ -39,14 +39,14 @@ impl Found<'_> {
     }
 
     async fn work_for_files(&self, store: &Store) -> Result<Vec<Work>, StoreError> {
-        let Self { moved, position, .. } = *self;
+        let moved = self.moved;
         let Some(from) = moved.from else {
             return Ok(self.files(values::known_files(store, moved.project).await?));
         };
 
         let line = Line::of(moved);
         let series = self.series(&line);
-        let mut needs_all_files = position.has_skipped_files;
+        let mut needs_all_files = false;
         let mut work = Vec::new();
         if moved.is_complete {
             work.extend(
@@ -56,7 +56,7 @@ impl Found<'_> {
             work.push(self.row(WorkKind::Commits, line.last_number() as u32, from, moved.head));
             // A comparison of the two heads would miss a person who undoes a batch.
             let may_hide_a_batch = moved.commits.is_empty() && self.recent.iter().any(|batch| !batch.is_followed);
-            needs_all_files |= may_hide_a_batch || !moved.batches.is_empty();
+            needs_all_files = may_hide_a_batch || !moved.batches.is_empty();
         }
 
         let passed = self.passed_merges(store, &line).await?;

@@ -2,12 +2,12 @@
 //!
 //! Each partition of the branch is paused once for them, until an operator resumes it.
 
+use api::LOST_BATCHES_REASON;
 use api::PauseCause;
-use api::older::pauses::LOST_BATCHES_REASON;
 use model::ids::{ClaimToken, PartitionKey, Principal};
 use sha2::{Digest, Sha256};
 use shared::StoreError;
-use shared::read::installation::{checked_head, token_suffix};
+use shared::read::installation::token_suffix;
 use shared::read::partitions::Partition;
 use shared::read::settle::batch;
 use shared::read::sweep::branches;
@@ -77,11 +77,10 @@ pub(super) async fn pause_for(relay: &Relay, moved: &Moved<'_>) -> Result<bool, 
     Ok(true)
 }
 
-/// Where the first read of a branch begins: at a commit that the database of an older release knows.
+/// Where the first read of a branch begins: at the last merge that the database knows.
 pub(super) async fn first_start(store: &Store, project: &ProjectRef) -> Result<Option<String>, StoreError> {
     for partition in partitions_of(store, project).await? {
-        let last_merge = branches::merges(store, &partition.key, 1).await?.pop().map(|(_, commit)| commit);
-        if let Some(start) = checked_head(store, &partition.key).await?.or(last_merge) {
+        if let Some((_, start)) = branches::merges(store, &partition.key, 1).await?.pop() {
             return Ok(Some(start));
         }
     }

@@ -161,7 +161,7 @@ impl<'r> Reading<'r> {
 
         let has_new_merge = self.recent.iter().any(|batch| batch.merge_sha.is_some() && batch.ended_at >= Some(position.read_at));
         let has_failed = position.failures > 0 || position.failing_since.is_some();
-        let is_at_rest = from == Some(head) && !has_failed && !has_new_merge && !position.has_skipped_files;
+        let is_at_rest = from == Some(head) && !has_failed && !has_new_merge;
         if is_at_rest && occasion == Occasion::Other {
             return Ok(true);
         }

@@ -1,7 +1,7 @@
 //! Finds the merged batches that a force-push has removed or changed. Their partition pauses until an operator resumes it.
 
+use api::LOST_MERGES_REASON;
 use api::PauseCause;
-use api::older::pauses::LOST_MERGES_REASON;
 use model::ids::{BatchId, PartitionKey, Principal};
 use model::moment::Moment;
 use model::state::Action;

@@ -7,14 +7,14 @@ use model::decide::settle::settlement::MEMBER_WITHDRAWN;
 use model::decide::values::order::verdict::held_by;
 use model::decide::values::order::{HELD, Mark, Stage};
 use model::ids::{BatchId, OperationId, PartitionKey};
-use model::moment::Moment;
-use model::state::FailCause;
+use model::state::{FailCause, Trigger};
 use shared::StoreError;
 use shared::read::claim::changes::changes;
+use shared::read::claim::gate::gate;
 use shared::read::marks;
-use shared::read::operate::waits::situation;
 use shared::read::partitions;
 use shared::read::settle::{batch, corrections};
+use shared::read::siblings;
 use shared::transactions::admit::{SendAgain, SendAgainOutcome};
 
 use super::{EffectError, Relay, begin_fail};
@@ -62,6 +62,9 @@ impl Relay {
     pub async fn prepare_round(&self, partition: &PartitionKey, deadline: Instant) -> Result<bool, StoreError> {
         let has_sent = self.send_replaced_again(partition, deadline).await?;
         let has_holds = !self.waiting_holds(partition).await?.is_empty();
+        if has_holds {
+            Box::pin(self.stop_siblings(partition, deadline)).await?;
+        }
         let Some(active) = corrections::active(&self.store, partition).await? else { return Ok(has_sent || has_holds) };
         let has_stopped = (has_holds || active.has_withdrawn_member) && self.gives_way(partition, active.id).await?;
         // The settlement reads the reviews again before it decides.
@@ -70,6 +73,18 @@ impl Relay {
             let _ = settle(self, active.id, Duration::ZERO, deadline).await?;
         }
         Ok(has_sent || has_holds)
+    }
+
+    /// A forge with auto-merge does not ask Muster again. So the batches of the branch give way before the round takes a hold.
+    async fn stop_siblings(&self, partition: &PartitionKey, deadline: Instant) -> Result<(), StoreError> {
+        for sibling in siblings::keys(&self.store, partition).await?.iter().filter(|key| *key != partition) {
+            if let Some(active) = corrections::active(&self.store, sibling).await?
+                && self.gives_way(sibling, active.id).await?
+            {
+                let _ = settle(self, active.id, Duration::ZERO, deadline).await?;
+            }
+        }
+        Ok(())
     }
 
     async fn has_newer_values(&self, id: BatchId) -> Result<bool, StoreError> {
@@ -107,7 +122,7 @@ impl Relay {
         Ok(holds)
     }
 
-    /// Begins to fail the active batch if a member is withdrawn, a place of a member is held, or a hold waits for its slot. The other
+    /// Begins to fail the active batch if a member is withdrawn, a place or an environment of a member is held, or a hold waits for its slot. The other
     /// members wait again.
     pub(super) async fn gives_way(&self, partition: &PartitionKey, batch: BatchId) -> Result<bool, StoreError> {
         let all = marks::of_batch(&self.store, batch).await?;
@@ -116,8 +131,10 @@ impl Relay {
             (MEMBER_WITHDRAWN, "a request of the batch was withdrawn")
         } else if held_by(&members, &all).is_some() {
             (HELD, "a place that the batch changes is now held")
-        } else if self.is_awaited_by_hold(partition, &members).await? {
+        } else if self.is_awaited_by_hold(partition, batch, &members).await? {
             (HELD, "a hold lands first; the requests of this batch wait again")
+        } else if Box::pin(self.meets_new_hold(partition, batch, &members)).await? {
+            (HELD, "an environment that the batch changes is now held; its requests wait again")
         } else {
             return Ok(false);
         };
@@ -130,17 +147,21 @@ impl Relay {
 
     /// Whether the next round would take a hold that no round has taken yet. A batch of holds gives way only to a newer hold of one of
     /// its places. Otherwise a series of holds would keep all of them from merging.
-    async fn is_awaited_by_hold(&self, partition: &PartitionKey, members: &[&Mark]) -> Result<bool, StoreError> {
-        let is_of_holds = members.iter().any(|member| member.holds);
-        for hold in self.waiting_holds(partition).await?.iter().filter(|hold| hold.batch_id.is_none()) {
-            let situation = situation(&self.store, partition.as_str(), Some(&hold.operation_id)).await?;
-            let claimed_at = situation.batch.as_ref().and_then(|(_, details)| Moment::parse(&details.created_at).ok());
-            let is_newer = claimed_at.is_some_and(|claimed_at| claimed_at < hold.created_at);
-            let shares_place = members.iter().any(|member| member.touches(hold));
-            if situation.pause().is_none() && situation.frozen.is_none() && (is_newer && shares_place || !is_of_holds) {
-                return Ok(true);
-            }
+    async fn is_awaited_by_hold(&self, partition: &PartitionKey, batch: BatchId, members: &[&Mark]) -> Result<bool, StoreError> {
+        let mut holds = self.waiting_holds(partition).await?;
+        holds.retain(|hold| hold.batch_id.is_none());
+        if holds.is_empty() {
+            return Ok(false);
         }
-        Ok(false)
+
+        let Some(stored) = partitions::partition(&self.store, partition).await? else { return Ok(false) };
+        let gate = gate(&stored, Trigger::Scheduled)?;
+        holds.retain(|hold| gate.is_open_for(hold));
+        if !members.iter().any(|member| member.holds) {
+            return Ok(!holds.is_empty());
+        }
+
+        let Some(batch) = batch::find(&self.store, batch).await? else { return Ok(false) };
+        Ok(holds.iter().any(|hold| hold.created_at > batch.created_at && members.iter().any(|member| member.touches(hold))))
     }
 }

@@ -1,4 +1,4 @@
-//! Removes a batch's branch after the end of that batch.
+//! Removes a batch's branch after the end of that batch, unless somebody else has pushed to it.
 
 use model::decide::settle::settlement::OnTarget;
 use model::state::BatchStatus;
@@ -6,6 +6,8 @@ use shared::read::settle::batch::Batch;
 
 use super::{Effected, Performed, Relay, project_of};
 use crate::branch::late_merges;
+use crate::forge::trailer::carries;
+use crate::forge::{ForgeError, ForgeResult, ProjectRef};
 use crate::settlement::{Asker, pause};
 
 impl Relay {
@@ -18,7 +20,41 @@ impl Relay {
         {
             pause(&self.store, &batch).await?;
         }
-        self.forge.delete_branch(&project_of(&batch), &batch.branch()).await?;
+
+        let project = project_of(&batch);
+        let head = match self.forge.target_head(&ProjectRef { target_branch: batch.branch(), ..project.clone() }).await {
+            Ok(head) => Some(head),
+            // The deletion tells a branch that is gone from a repository that is gone.
+            Err(ForgeError::NotFound { .. }) => None,
+            Err(error) => return Err(error.into()),
+        };
+        if let Some(head) = head
+            && !self.is_known_head(&batch, &project, &head).await?
+        {
+            tracing::warn!(event = "branch_kept", batch = %batch.id, head);
+            return Ok(Performed::Done);
+        }
+        self.forge.delete_branch(&project, &batch.branch()).await?;
         Ok(Performed::Done)
+    }
+
+    /// Whether nobody's work is lost with this head.
+    async fn is_known_head(&self, batch: &Batch, project: &ProjectRef, head: &str) -> ForgeResult<bool> {
+        if batch.head_sha.as_deref() == Some(head) || self.forge.is_on_target(project, head).await? {
+            return Ok(true);
+        }
+
+        // A runner can make the commit without storing its id, or make it a second time.
+        let commits = self.forge.ancestors(project, head).await?;
+        if !commits.iter().any(|commit| commit.id == head && carries(&commit.message, &batch.token.hex())) {
+            return Ok(false);
+        }
+
+        // A commit that a person has amended also has the trailer.
+        let Some(stored) = &batch.head_sha else { return Ok(true) };
+        match self.forge.changed_files(project, stored, head).await {
+            Err(ForgeError::NotFound { .. }) => Ok(false),
+            files => Ok(files?.is_empty()),
+        }
     }
 }

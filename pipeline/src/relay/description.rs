@@ -41,11 +41,12 @@ pub(super) struct Description {
     pub text: String,
 }
 
-/// The text has less than `bytes_max` bytes, and always ends with the trailer.
+/// The text has less than `bytes_max` bytes, and always ends with the trailer. `effective`: the parts of the members that change a value.
 pub(super) fn description(
     batch: &Batch,
     requested: &[Requested],
     members: &Members,
+    effective: &Members,
     mut values: Values<'_>,
     changes: &[String],
     bytes_max: usize,
@@ -56,7 +57,8 @@ pub(super) fn description(
     for (one, number) in requested.iter().zip(1..) {
         let change = members.iter().find(|(operation, _)| *operation == one.operation_id).map(|(_, change)| change);
         if one.action == Action::Change {
-            let own = change.map(|change| values.describe(change)).unwrap_or_default();
+            let part = effective.iter().find(|(operation, _)| *operation == one.operation_id).map(|(_, part)| part);
+            let own = change.zip(part).map(|(change, part)| values.describe(change, part)).unwrap_or_default();
             change_rows.push(change_row(number, one, &own));
             described.push(Some(own));
         } else {
@@ -91,7 +93,10 @@ fn title(described: &[Option<Described>]) -> Option<String> {
     let mut values: Vec<ChangedValue> = Vec::new();
     for change in described {
         let change = change.as_ref().filter(|change| change.other_lines.is_empty() && !change.values.is_empty())?;
-        values.extend(change.values.iter().cloned());
+        values.extend(change.values.iter().filter(|value| value.old != value.new).cloned());
+    }
+    if values.is_empty() {
+        return None;
     }
 
     let mut titles = Vec::new();

@@ -45,6 +45,19 @@ impl Relay {
     /// # Errors
     /// If the database or the forge does not answer.
     pub async fn draft(&self, scope: &DraftScope<'_>, head: &str, members: &mut Members) -> Result<Draft, EffectError> {
+        // No other check must see a member that is past a limit.
+        let too_large: Members = members.extract_if(.., |(_, change)| change.check_sizes().is_err()).collect();
+        let mut draft = self.draft_within_limits(scope, head, members).await?;
+        for (operation, change) in too_large {
+            if let Err(reason) = change.check_sizes() {
+                draft.rendered.expelled.push(Expelled { operation: operation.clone(), code: "edit_refused", reason });
+            }
+            members.push((operation, change));
+        }
+        Ok(draft)
+    }
+
+    async fn draft_within_limits(&self, scope: &DraftScope<'_>, head: &str, members: &mut Members) -> Result<Draft, EffectError> {
         let DraftScope { batch, partition, project, places, allowed_prefixes, secrets, gives_up } = *scope;
         add_names_to_grants(&self.store, members).await?;
         add_names_to_revokes(&self.store, members).await?;

@@ -3,6 +3,7 @@
 //! A change must not alter what a hold protects, and a rollback must bring back what its environment had.
 
 mod charts;
+mod new_holds;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -41,12 +42,10 @@ fn refusal(operation: &OperationId, reason: String) -> Expelled {
 
 /// The holds that protect their values against this member. A hold may replace the value of another hold. Without rules, only an urgent
 /// hold of an operator may do that to the hold of another caller.
-fn holds_against((operation, change): &Member, holds: &[Mark], has_rules: bool) -> Vec<Mark> {
+fn holds_against((operation, _): &Member, holds: &[Mark], has_rules: bool) -> Vec<Mark> {
     match holds.iter().find(|hold| hold.operation_id == *operation) {
         Some(own) if has_rules || own.passes_freeze => Vec::new(),
         Some(own) => holds.iter().filter(|other| other.principal != own.principal && other.created_at < own.created_at).cloned().collect(),
-        // The trial of a rollback has no mark.
-        None if change.is_rollback() => Vec::new(),
         None => holds.to_vec(),
     }
 }
@@ -77,6 +76,8 @@ impl Relay {
                 };
                 match reason {
                     Some(reason) => refused.push(refusal(operation, reason)),
+                    // A trial has no mark yet. In a round, a rollback passes a hold only while it is one itself.
+                    None if scope.batch.is_none() => {}
                     None => others.push(member),
                 }
             } else if change.expects().is_empty() || layout.is_some_and(|layout| expects_only_own_environment(change, layout)) {

@@ -1,5 +1,7 @@
 //! Arms, disarms and withdraws merge requests, each only if the database still asks for it.
 
+use std::collections::BTreeSet;
+
 use model::batch_step::BatchStep;
 use model::decide::claim::render::Members;
 use model::decide::settle::settlement::Start;
@@ -60,6 +62,8 @@ impl Relay {
         let requested = shared::read::settle::requesters::requested(&self.store, batch.id).await?;
         let changes = message::value_changes(&self.store, &requested).await?;
         let secrets = Box::pin(self.secret_files(&batch, head_sha, &changes)).await?;
+        let written = Box::pin(self.written_files(&batch, head_sha, &changes)).await?;
+        let changes = message::effective(&self.store, &batch, changes, &written).await?;
         let text = message::text(&batch, &requested, &changes, &secrets, format!("Merge the round of partition {}", batch.partition));
         let message = text.ended_by(&trailer(batch.token));
         let known = seen.filter(|facts| facts.iid == iid && !self.forge.has_auto_merge());
@@ -99,6 +103,14 @@ impl Relay {
         let places = batch.layout.places();
         let files = base(project.at(&*self.forge, head_sha), &places, &doubtful).await?;
         Ok(SecretFiles::of_batch(&doubtful, &files, &[], &batch.secrets))
+    }
+
+    /// Calls the forge only if a change has a whole file, because the database does not know whether that file had the content already.
+    async fn written_files(&self, batch: &Batch, head_sha: &str, changes: &Members) -> ForgeResult<BTreeSet<String>> {
+        let has_whole_file = changes.iter().any(|(_, change)| !change.files().is_empty());
+        let (Some(start_sha), true) = (&batch.start_sha, has_whole_file) else { return Ok(BTreeSet::new()) };
+        let files = self.forge.changed_files(&project_of(batch), start_sha, head_sha).await?;
+        Ok(files.into_iter().map(|file| file.path).collect())
     }
 
     /// Whether a push to the target branch forbids the merge. The settlement then reads the same facts, and makes the batch again.

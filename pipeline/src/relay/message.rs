@@ -1,15 +1,16 @@
 //! Text of the commits and the merge request of a batch.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::decide::claim::render::Members;
 use model::decide::claim::words::asked_from;
 use model::decide::values::secrets::SecretFiles;
 use model::message::{Message, Values, message, wrapped};
+use model::request::Change;
 use model::secrets::Audience;
 use model::state::Action;
 use shared::StoreError;
-use shared::read::claim::changes::changes;
+use shared::read::claim::changes::{changes, without_idle_edits};
 use shared::read::settle::batch::Batch;
 use shared::read::settle::requesters::Requested;
 use shared::store::Store;
@@ -61,6 +62,17 @@ pub(super) fn text(batch: &Batch, requested: &[Requested], changes: &Members, se
 pub(super) async fn value_changes(store: &Store, requested: &[Requested]) -> Result<Members, StoreError> {
     let ids: Vec<_> = requested.iter().filter(|one| one.action == Action::Change).map(|one| &one.operation_id).collect();
     changes(store, &ids).await
+}
+
+/// The parts of these changes that change a file. `written`: the files of the batch's commit.
+pub(super) async fn effective(store: &Store, batch: &Batch, changes: Members, written: &BTreeSet<String>) -> Result<Members, StoreError> {
+    let mut changes = without_idle_edits(store, batch.id, changes).await?;
+    for (_, change) in &mut changes {
+        if let Change::Value(value) = change {
+            value.writes.files.retain(|file| written.contains(&file.path));
+        }
+    }
+    Ok(changes)
 }
 
 /// With the dash, no line is a trailer, whatever the name of its file is.

@@ -11,8 +11,11 @@ use shared::transactions::settle::note_merge_attempt::{Attempt, NoteMergeAttempt
 use shared::transactions::settle::note_progress::NoteProgress;
 
 use super::{Effected, Performed, Relay, begin_fail, project_of};
-use crate::forge::{Containment, MergeAnswer};
+use crate::forge::{Containment, ForgeError, MergeAnswer};
 use crate::settlement::carried;
+
+/// A refusal that Muster does not know raises an alarm after this time.
+const REFUSAL_IS_LASTING_S: i64 = 120;
 
 impl Relay {
     /// If the result of the call is unknown, the effect ends. The settlement asks Git, and orders a new attempt when that is safe.
@@ -47,6 +50,9 @@ impl Relay {
         if answer != Ok(MergeAnswer::Merged) {
             let _ = self.store.run(&NoteMergeAttempt { attempt: Attempt::Refused, ..begins }).await?;
         }
+        if let Err(refusal @ ForgeError::Refused { .. }) = &answer {
+            return self.wait_after_refusal(batch, refusal.to_string()).await;
+        }
         match answer? {
             MergeAnswer::Merged | MergeAnswer::Queued => {}
             MergeAnswer::NotYet { reason } => {
@@ -68,6 +74,16 @@ impl Relay {
             }
         }
         Ok(Performed::Done)
+    }
+
+    /// A newer forge can have rules that Muster does not know. Only the next call shows that people have met such a rule. So the batch
+    /// waits for them, and the effect stays, with the forge's words as its error.
+    async fn wait_after_refusal(&self, batch: &Batch, why: String) -> Effected {
+        if batch.step == BatchStep::WaitsForPeople && batch.step_age_s >= REFUSAL_IS_LASTING_S {
+            tracing::error!(event = "alarm", alarm = "forge_refused", batch = %batch.id, why);
+        }
+        let _ = self.store.run(&NoteProgress { batch: batch.id, step: BatchStep::WaitsForPeople }).await?;
+        Ok(Performed::Later { delay_s: None, why })
     }
 
     /// The batch is outdated, and only an answer of the forge shows that. Its members wait again, unless this was their last attempt.

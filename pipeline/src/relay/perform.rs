@@ -43,7 +43,7 @@ impl Relay {
             kind::OPEN_MERGE_REQUEST => {
                 let project_id = batch.project_id;
                 let branch = batch.branch();
-                let opened = self.open(batch, delivery, token).await?;
+                let opened = self.open_unless_deadly(batch, delivery, token).await?;
                 if matches!(opened, Performed::Recorded) {
                     self.outbound.remind(project_id, &branch).await;
                     self.name_successor(id).await?;

@@ -108,7 +108,7 @@ pub(super) async fn decide_fully(relay: &Relay, batch: &Batch, observed: &Observ
                 let (jobs, reasons) = match relay.forge.job_failure(&project_of(batch), facts).await {
                     Ok(JobFailure::Script { runs }) => (Jobs::Script { runs: runs.saturating_add(batch.lone_failures) }, None),
                     // In doubt, the requests get a second batch before they are blamed.
-                    Ok(JobFailure::Unclear { reasons }) if batch.state().infra_attempts == 0 => (Jobs::Infrastructure, Some(reasons)),
+                    Ok(JobFailure::Unclear { reasons }) if batch.state().unfinished_runs == 0 => (Jobs::Infrastructure, Some(reasons)),
                     // Each run of such a job needs a new batch.
                     Ok(JobFailure::ScriptWithoutRerun | JobFailure::Unclear { .. }) => {
                         (Jobs::Script { runs: 1 + batch.lone_failures }, None)

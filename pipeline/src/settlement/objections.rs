@@ -42,9 +42,24 @@ pub(crate) async fn unconvinced(forge: &dyn Forge, batch: &Batch, iid: u64) -> F
     Ok(names)
 }
 
-/// Stores who objects to this merge request now. `false`: the forge did not answer.
-pub(super) async fn store(relay: &Relay, batch: &Batch, iid: u64) -> Result<bool, StoreError> {
-    let names = match relay.forge.objectors(&project_of(batch), iid).await {
+/// Who objects to this merge request now.
+///
+/// GitLab does not list a reviewer whom somebody has removed, but its objection stays. So a stored name goes only if that reviewer has
+/// approved, or if an open merge request has no objection any more.
+async fn objectors(forge: &dyn Forge, batch: &Batch, facts: &MrFacts) -> ForgeResult<Vec<String>> {
+    let mut names = forge.objectors(&project_of(batch), facts.iid).await?;
+    let is_free = facts.state == MrState::Opened && !facts.mergeability.is_objection();
+    let unlisted: Vec<&String> = batch.objectors.iter().filter(|name| !names.contains(name)).collect();
+    if !is_free && !unlisted.is_empty() {
+        let approvers = forge.approvers(&project_of(batch), facts.iid).await?;
+        names.extend(unlisted.into_iter().filter(|name| !approvers.contains(name)).cloned());
+    }
+    Ok(names)
+}
+
+/// Stores the [`objectors`]. `false`: the forge did not answer.
+pub(super) async fn store(relay: &Relay, batch: &Batch, facts: &MrFacts) -> Result<bool, StoreError> {
+    let names = match objectors(&*relay.forge, batch, facts).await {
         Ok(names) => names,
         Err(error) => {
             report(&error, batch);

@@ -34,7 +34,7 @@ pub(super) async fn wait(
         if note != batch.wait_note {
             // An operator can end the batch while the forge does not answer, and a person can delete the merge request.
             if facts.mergeability.is_objection() || !batch.objectors.is_empty() {
-                objections::store(relay, batch, facts.iid).await?;
+                objections::store(relay, batch, facts).await?;
             }
             let _ = relay.store.run(&NoteLook { batch: batch.id, found: Found::Note(note) }).await?;
         }

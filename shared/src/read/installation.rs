@@ -1,6 +1,6 @@
-//! What tells the batches of this database from those of another installation, and how far a target branch was checked for lost ones.
+//! What tells the batches of this database from those of another installation.
 
-use model::ids::{ClaimToken, PartitionKey};
+use model::ids::ClaimToken;
 use sha2::{Digest, Sha256};
 
 use crate::error::StoreError;
@@ -28,15 +28,8 @@ impl TokenSuffix {
 /// No partition is ever deleted.
 const READ_FIRST_TIME: &str = "/* installation.read_first_time */ SELECT CAST(MIN(created_at) AS CHAR) FROM merge_partition";
 
-const READ_CHECKED_HEAD: &str = "/* installation.read_checked_head */ SELECT checked_head FROM merge_partition WHERE partition_key = ?";
-
 pub async fn token_suffix(store: &Store) -> Result<TokenSuffix, StoreError> {
     let first: Option<(Option<String>,)> = store.first(READ_FIRST_TIME, ()).await?;
     let hash = Sha256::digest(first.and_then(|(time,)| time).unwrap_or_default());
     Ok(TokenSuffix([hash[0], hash[1], hash[2], hash[3]]))
-}
-
-/// How far an older release has checked the branch.
-pub async fn checked_head(store: &Store, partition: &PartitionKey) -> Result<Option<String>, StoreError> {
-    Ok(store.first::<(Option<String>,)>(READ_CHECKED_HEAD, (partition,)).await?.and_then(|(head,)| head))
 }

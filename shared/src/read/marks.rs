@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use model::decide::values::order::{Mark, complete_marks};
+use model::decide::values::order::Mark;
 use model::ids::{BatchId, ClaimToken, OperationId, PartitionKey};
 use model::moment::Moment;
 use model::rows::FromRow;
@@ -20,11 +20,10 @@ macro_rules! select_marks {
             "/* ",
             $name,
             " */ SELECT mark.operation_id, mark.path, COALESCE(mark.partition_key, proposal.partition_key) AS partition_key, mark.position, \
-                mark.places, COALESCE(mark.terms, '{\"files\":0,\"digest\":0,\"places\":[]}') AS terms, mark.sequence, mark.is_inherited, \
+                mark.places, mark.terms, mark.sequence, mark.is_inherited, \
                 mark.is_of_place, mark.holds, mark.passes_freeze, mark.overwrites, mark.may_return, mark.base, mark.blob_id, mark.head_sha, \
                 mark.began_as_hold OR mark.holds AS began_as_hold, \
                 COALESCE(mark.old_values, '[]') AS old_values, COALESCE(mark.new_values, '[]') AS new_values, \
-                IF(mark.terms IS NULL AND proposal.status = {ProposalStatus::Open}, proposal.content, stored_change.content) AS content, \
                 COALESCE(mark.asked_at, request.created_at, proposal.created_at) AS asked_at, \
                 COALESCE(request.created_at, proposal.created_at) AS created_at, request.status, request.code, request.batch_id, \
                 COALESCE(proposal.status = {ProposalStatus::Open} AND proposal.deadline > CURRENT_TIMESTAMP(6), 0) AS is_open_proposal, \
@@ -41,8 +40,6 @@ macro_rules! select_marks {
             LEFT JOIN proposal FORCE INDEX (PRIMARY) ON mark.partition_key IS NULL AND proposal.proposal_id = mark.operation_id \
             LEFT JOIN merge_batch batch FORCE INDEX (PRIMARY) ON batch.id = request.batch_id \
             LEFT JOIN merge_batch_request waiting FORCE INDEX (uk_operation_id) ON waiting.operation_id = request.operation_id \
-            LEFT JOIN operation_content stored_change FORCE INDEX (PRIMARY) \
-                ON mark.terms IS NULL AND request.settled_at IS NULL AND stored_change.operation_id = request.operation_id \
             WHERE (request.operation_id IS NOT NULL OR proposal.proposal_id IS NOT NULL)",
             $filter
         )
@@ -105,12 +102,12 @@ const READ_OWN_COMMITS: &str = sql!(
 
 /// The marks of all requests in the files that the members of an active batch change.
 pub async fn of_batch(store: &Store, batch: BatchId) -> Result<Vec<Mark>, StoreError> {
-    Ok(complete_marks(store.rows(READ_MARKS_OF_BATCH, (batch,)).await?)?)
+    store.rows(READ_MARKS_OF_BATCH, (batch,)).await
 }
 
 /// The marks of all requests in the files that these requests change.
 pub async fn beside(store: &Store, operations: &[&OperationId]) -> Result<Vec<Mark>, StoreError> {
-    Ok(complete_marks(store.rows(READ_MARKS_BESIDE, (json!(operations).to_string(),)).await?)?)
+    store.rows(READ_MARKS_BESIDE, (json!(operations).to_string(),)).await
 }
 
 /// The marks of these requests and proposals.

@@ -2,7 +2,7 @@
 
 use api::ops::partitions::{PartitionView, PauseView};
 use api::ops::texts;
-use api::{PauseCause, Paused, older};
+use api::{PauseCause, Paused, SmallerBatches};
 use model::access_layout::{AccessLayout, Form, NO_ACCESSES};
 use model::decide::claim::outage::Trials;
 use model::freeze::{Freeze, Frozen};
@@ -26,6 +26,8 @@ pub struct Partition {
     pub settings: Settings,
     pub pause: Option<Pause>,
     pub outage: Option<Outage>,
+    /// `None` also if that limit has ended by itself.
+    pub smaller_batches: Option<SmallerBatches>,
     pub closed_at: Option<String>,
     pub created_at: String,
     pub updated_at: String,
@@ -100,11 +102,11 @@ macro_rules! select_partition {
              COALESCE(generated_paths, '[]') AS generated_paths, COALESCE(apply_checks, '[]') AS apply_checks, \
              COALESCE(no_access, '[]') AS no_access, COALESCE(secret_patterns, '{}') AS secrets, \
              JSON_OBJECT({Limits::JSON_PAIRS}) AS limits, \
-             pause_reason, pause_by, pause_until, pause_spares_revokes, \
-             IF(pause_checksum = {PAUSE_CHECKSUM}, pause_cause, NULL) AS pause_cause, \
+             pause_reason, pause_by, pause_until, pause_spares_revokes, pause_cause, \
              pause_reason IS NOT NULL AND (pause_until IS NULL OR pause_until > CURRENT_TIMESTAMP(6)) AS pause_holds, \
              outage_since, outage_reason, outage_failures, outage_trial_at, \
              (outage_trial_at > CURRENT_TIMESTAMP(6)) IS NOT TRUE AS is_trial_due, UNIX_TIMESTAMP() AS read_at_s, \
+             IF(reduced_until > CURRENT_TIMESTAMP(6), reduced_max_requests, NULL) AS reduced_max_requests, reduced_until, \
              closed_at, created_at, updated_at, version, branch_position, split_from, is_removed, \
              COALESCE(former_projects, '[]') AS former_projects \
              FROM merge_partition ",
@@ -158,6 +160,8 @@ pub(crate) struct Row {
     outage_failures: u64,
     outage_trial_at: Option<Moment>,
     is_trial_due: bool,
+    reduced_max_requests: Option<u64>,
+    reduced_until: Option<Moment>,
     read_at_s: i64,
     closed_at: Option<Moment>,
     created_at: Moment,
@@ -209,7 +213,7 @@ pub(crate) fn partition_from(row: Row) -> Result<Partition, StoreError> {
         row.required_checks.as_deref().map(serde_json::from_str).transpose().map_err(|why| corrupt("required checks", &why))?;
     Ok(Partition {
         pause: row.pause_reason.zip(row.pause_by).map(|(reason, by)| Pause {
-            cause: row.pause_cause.map_or_else(|| older::pauses::cause(&by, &reason), PauseCause::from),
+            cause: row.pause_cause.map_or(PauseCause::Operator, PauseCause::from),
             reason,
             by,
             until: row.pause_until.map(Moment::to_rfc3339),
@@ -223,6 +227,10 @@ pub(crate) fn partition_from(row: Row) -> Result<Partition, StoreError> {
             trial_at: row.outage_trial_at.unwrap_or(since),
             is_trial_due: row.is_trial_due,
         }),
+        smaller_batches: row
+            .reduced_max_requests
+            .zip(row.reduced_until)
+            .map(|(max_requests, until)| SmallerBatches { max_requests, until: until.to_rfc3339() }),
         settings: Settings {
             project: row.project,
             target_branch: row.target_branch,

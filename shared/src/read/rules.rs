@@ -12,13 +12,11 @@ use crate::sql::sql;
 use crate::store::Store;
 
 /// The columns of a [`RuleSet`], from the table `rule_set`.
-/// Releases up to 0.5.0 leave keys out of `content`, and store the whole rules in `full_content`.
 macro_rules! rule_set_columns {
     () => {
         concat!(
             "rule_set.partition_key, rule_set.commit_sha, rule_set.blob_id, rule_set.problem, rule_set.version, \
-         IF(rule_set.blob_id IN (rule_set.full_blob_id, rule_set.newer_blob_id), rule_set.full_content, rule_set.content) AS content, \
-         rule_set.targets, rule_set.targets_source, rule_set.confirmed_at, \
+         rule_set.content, rule_set.targets, rule_set.targets_source, rule_set.confirmed_at, \
          TIMESTAMPDIFF(SECOND, rule_set.confirmed_at, CURRENT_TIMESTAMP(6)) AS unconfirmed_s"
         )
     };

@@ -4,6 +4,7 @@ pub mod batch;
 pub mod batches;
 pub mod convictions;
 pub mod corrections;
+pub mod deaths;
 pub mod events;
 pub mod failed;
 pub mod looks;

@@ -14,10 +14,10 @@ mod linked;
 mod lockouts;
 mod marks;
 mod numbers;
-mod overtaken;
 pub mod proposals;
 mod proposing;
 mod read;
+mod refusals;
 mod replace;
 mod reviewed;
 mod revoke_keys;
@@ -41,7 +41,7 @@ use crate::tx::outcomes;
 pub use admissions::{Admissions, MemberAnswer, admit_all, admit_one, admit_or_rehearse};
 pub use again::{SendAgain, SendAgainOutcome};
 pub(crate) use approved::Approved;
-pub use overtaken::{FoldedAccess, access_of, with_earlier_refusals};
+pub use refusals::{Topic, topics_of, with_earlier_refusals};
 pub use replace::{ReplaceWaiting, ReplaceWaitingOutcome};
 pub(crate) use reviewed::{Revokes, reviewed_revokes};
 pub(crate) use steps::EXPECT_READ_PARTITION;
@@ -84,10 +84,10 @@ pub struct Terms {
     /// A request for a partition with a free slot asks for a round. Set it only if the caller of the transaction then starts the round.
     pub asks_rounds: bool,
     /// A caller's grant is refused as `UnknownTarget` if an unread commit may have renamed its target or its entry. A revoke of an entry
-    /// that a person has removed is refused as `BindingHeld`, because the entry may be back.
+    /// that a person has removed is refused as `BindingHeld`, because the entry may be back. "Already so" does not keep its key.
     /// Set it only if the caller of the transaction then has the branch read, and admits the request again without it.
     pub doubts_stored_names: bool,
-    /// The members are the items of one batch call, so a refused one can be `Overtaken`.
+    /// The members are the items of one batch call, so a later one can overtake a refused one.
     pub is_one_call: bool,
 }
 
@@ -157,8 +157,10 @@ outcomes! {
         ProposalOpen { proposal: Option<ProposalId> } = "proposal_open",
         /// A revoke found no access, and ended the open proposal for it.
         RevokedProposal { proposal: ProposalId } = "revoked_proposal",
-        /// The request was refused, and a later item of its batch call was accepted for the same access. The key keeps this outcome.
-        Overtaken { refusal: Box<AdmitOutcome>, is_duplicate: bool } = "overtaken",
+        /// The key keeps this refusal. If the refusal invites a retry, a later item of its call has overtaken the request.
+        Kept { refusal: Box<AdmitOutcome>, is_duplicate: bool } = "kept",
+        /// The key was used before, with another command that was refused.
+        KeyOfRefusal = "key_of_refusal",
         TooManyProposals { open_max: u64 } = "too_many_proposals",
         NotAllowed { reason: String } = "not_allowed",
         /// The rules were not confirmed for too long.
@@ -216,6 +218,7 @@ impl AdmitOutcome {
     pub fn is_recorded(&self) -> bool {
         let is_of_proposal =
             matches!(self, Self::Proposed(_) | Self::ProposalEnded { .. } | Self::KeyOfProposal { .. } | Self::RevokedProposal { .. });
-        is_of_proposal || matches!(self, Self::Admitted(_) | Self::Replayed(_) | Self::KeyReused { .. } | Self::Overtaken { .. })
+        is_of_proposal
+            || matches!(self, Self::Admitted(_) | Self::Replayed(_) | Self::KeyReused { .. } | Self::Kept { .. } | Self::KeyOfRefusal)
     }
 }

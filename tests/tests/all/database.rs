@@ -2,7 +2,6 @@
 
 mod backslashes;
 mod clock_and_input;
-mod fence;
 mod grants;
 mod hot_row;
 mod hot_row_library;

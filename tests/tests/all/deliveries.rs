@@ -62,6 +62,7 @@ async fn a_due_effect_is_leased_to_one_holder() {
         passes: 1,
         attempts: 1,
         taken_by: 0,
+        was_abandoned: false,
     };
     assert_eq!(leased, [expected]);
     let before = world.snapshot().await;

@@ -3,6 +3,7 @@
 mod broken_pipeline;
 mod changes;
 pub(crate) mod failed_jobs;
+mod kept_branches;
 mod migrations;
 mod outages;
 mod red_target;

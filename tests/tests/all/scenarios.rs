@@ -1,5 +1,6 @@
 //! Tests of files, faults and whole rounds. `make test-mariadb-short` leaves them out, because other tests run their SQL.
 
+mod deadly_requests;
 mod every_outage;
 mod fault_sweep;
 mod guards_one_by_one;

@@ -54,7 +54,7 @@ async fn a_batch_whose_branch_gitea_does_not_list_is_made_again() {
 
     site.grant("ann").await;
     site.finish().await;
-    assert_eq!(site.codes().await, ["commit_too_slow"]);
+    assert_eq!(site.codes().await, ["commit_unfinished"]);
     site.assert_landed(&["ann"]).await;
     site.clean_up().await;
 }

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use crate::day::meter::Meter;
 use crate::site::{Site, adapter, until};
 
-const CALLS_OF_A_BATCH: usize = 26;
+const CALLS_OF_A_BATCH: usize = 27;
 
 /// The batch gets the two hints that it needs: one for the passed check, and one for the merge. Each other hint costs a look.
 #[tokio::test]

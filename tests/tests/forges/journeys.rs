@@ -154,24 +154,45 @@ async fn the_sweep_lands_a_request_if_all_webhooks_are_lost() {
 }
 
 #[tokio::test]
+async fn a_small_commit_that_is_too_slow_is_repeated_and_changes_no_limit() {
+    let mut site = Site::new().await;
+    let commits = std::sync::atomic::AtomicU32::new(0);
+    gateway::install(&mut site, move |path, _| {
+        let is_slow = path.ends_with("/contents") && commits.fetch_add(1, std::sync::atomic::Ordering::SeqCst) < 2;
+        if is_slow { Call::Lost } else { Call::Answered }
+    })
+    .await;
+    for subject in ["ann", "bob"] {
+        site.grant(subject).await;
+    }
+
+    site.finish().await;
+
+    assert_eq!(site.codes().await, [""; 0]);
+    assert_eq!(site.world.count("merge_partition WHERE reduced_until IS NOT NULL").await, 0);
+    site.assert_landed(&["ann", "bob"]).await;
+}
+
+#[tokio::test]
 async fn batches_become_smaller_after_a_commit_that_is_too_slow() {
     let mut site = Site::new().await;
     gateway::install(&mut site, |path, body| {
-        let is_large = path.ends_with("/contents") && body["files"].as_array().is_some_and(|files| files.len() > 2);
+        let is_large = path.ends_with("/contents") && body["files"].as_array().is_some_and(|files| files.len() > 26);
         if is_large { Call::Lost } else { Call::Answered }
     })
     .await;
-    let subjects = ["ann", "bob", "cleo", "dan"];
-    for subject in subjects {
+    let names: Vec<String> = (10..62).map(|number| format!("user{number}")).collect();
+    let subjects: Vec<&str> = names.iter().map(String::as_str).collect();
+    for subject in &subjects {
         site.grant(subject).await;
     }
     site.round().await;
     site.end(&site.batch(site.world.scalar("SELECT id FROM merge_batch", ()).await).await).await;
     assert_eq!(site.codes().await, ["commit_too_slow"]);
-    assert_eq!(site.world.count("merge_batch_request WHERE content_attempts = 0").await, 4, "no request is blamed");
+    assert_eq!(site.world.count("merge_batch_request WHERE content_attempts = 0").await, 52, "no request is blamed");
     site.finish().await;
     let sizes: Vec<u64> = site.world.rows("SELECT COUNT(*) FROM merge_batch_member GROUP BY batch_id ORDER BY batch_id", ()).await;
-    assert_eq!(sizes, [4, 2, 2]);
+    assert_eq!(sizes, [52, 26, 26]);
     site.clean_up().await;
     site.assert_landed(&subjects).await;
 }

@@ -20,6 +20,7 @@ mod landing;
 mod large;
 mod late_runner;
 mod local_server;
+mod newer_gitea;
 mod objections;
 mod outages;
 mod people;

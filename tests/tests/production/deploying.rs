@@ -6,7 +6,6 @@ use std::time::{Duration, Instant};
 use axum::http::{HeaderMap, StatusCode};
 use axum::routing::put;
 use migrate::{Migrator, deployment};
-use migrations::Fence;
 use serde_json::{Value, json};
 use tokio::net::TcpListener;
 
@@ -41,13 +40,11 @@ async fn received(migrator: Result<&Migrator, &str>, mut request: Value, time: D
 }
 
 #[tokio::test]
-async fn a_stack_fences_its_new_database_and_shares_it_with_no_other() {
+async fn a_stack_shares_its_database_with_no_other() {
     let deployment = Deployment::new().await;
     let Deployment { world, database, migrator, .. } = &deployment;
     let deploy = async |kind, stack| received(Ok(migrator), request(kind, stack), ENOUGH, 0).await;
-    let lift_fence = async || migrations::set_fence(&deployment.url(None), &[], Fence::Off).await.expect("the database answers");
     assert_eq!(deploy("Create", "muster/1").await, Ok(()));
-    assert!(lift_fence().await, "a new database is fenced");
 
     let why = deploy("Create", "staging/2").await.expect_err("another stack");
     assert!(why.starts_with("arn:stack/muster uses this database"), "{why}");
@@ -59,7 +56,6 @@ async fn a_stack_fences_its_new_database_and_shares_it_with_no_other() {
     assert_eq!(deploy("Create", "muster/3").await, Ok(()));
     let later_rights = "SELECT COUNT(*) FROM mysql.tables_priv WHERE user = ? AND FIND_IN_SET('Trigger', table_priv)";
     assert_eq!(world.scalar::<u64>(later_rights, (user,)).await, 1);
-    assert!(!lift_fence().await, "only a new database is fenced");
 
     world.sql(&format!("ALTER TABLE {database}.refinery_schema_history COMMENT ''"), ()).await;
     let columns = "partition_key, project, target_branch, path_template, allowed_prefixes";

@@ -7,7 +7,6 @@ use mysql_async::prelude::Queryable;
 use mysql_async::{Conn, OptsBuilder};
 use serde_json::{Value, json};
 use shared::Store;
-use shared::read::operate::doctor::fence::is_fenced;
 use shared::transactions::admit::AdmitOutcome;
 
 use crate::secrets::Secrets;
@@ -103,10 +102,8 @@ async fn a_migration_creates_schema_and_users_once() {
     let again = deployment.migrate().await.expect("it may be repeated");
     assert_eq!((&again["outcome"], &again["applied"]), (&json!("done"), &json!([])));
     assert!(deployment.signs_in("ops", "second-2").await && !deployment.signs_in("ops", "it's 1 \\ first").await);
-    for fence in [json!(true), json!("all"), json!(false)] {
-        let answer = migrate::handle(&deployment.migrator, json!({ "fence": fence })).await.expect("an administrator may change the fence");
-        assert_eq!((&answer["fence"], is_fenced(&store).await.expect("the database answers")), (&fence, fence != false));
-    }
+    let of_script = migrate::handle(&deployment.migrator, json!({ "fence": true })).await.expect("the manual of 0.7.0 shows this event");
+    assert_eq!(of_script, again);
     deployment.world.sql(&format!("DROP DATABASE {}", deployment.database), ()).await;
 }
 

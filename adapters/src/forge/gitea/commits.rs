@@ -58,10 +58,6 @@ impl Repository<'_> {
     /// What the batch's branch holds. `None`: there is no such branch.
     async fn found_commit(&self, plan: &CommitPlan) -> ForgeResult<Option<CommitAnswer>> {
         let Some(branch) = self.branch(&plan.branch).await? else { return Ok(None) };
-        // Release a482c83 makes the branch before the commit, and may have stopped between the two. A new batch gets a new branch.
-        if branch.commit.id == plan.start_sha {
-            return Ok(Some(CommitAnswer::TargetMoved));
-        }
         let head = self.commit(&branch.commit.id).await?;
         if let [parent] = &head.parents[..]
             && *parent != plan.start_sha

@@ -10,6 +10,7 @@ use time::format_description::well_known::Rfc3339;
 
 use super::Gitea;
 use super::checks::HeadChecks;
+use super::queue::Queue;
 use super::repository::{Repository, parsed};
 use super::wire::{Branch, FAST_FORWARD_ONLY, Pull, User};
 use crate::forge::checks::CheckState;
@@ -19,10 +20,12 @@ use crate::forge::own_merge::{held, held_by_objection, held_for_approval, held_w
 use crate::forge::{Approvals, ForgeResult, Mergeability, MrFacts, MrState, PipelineState, ProjectRef};
 
 #[derive(Deserialize)]
-struct Event {
+pub(super) struct Event {
     #[serde(rename = "type")]
-    kind: String,
-    user: Option<User>,
+    pub kind: String,
+    pub user: Option<User>,
+    #[serde(default)]
+    pub body: String,
 }
 
 const READ_PULL: &str = "read the pull request";
@@ -130,7 +133,8 @@ impl Repository<'_> {
         let events = if is_open || is_closed { self.timeline(&pull).await? } else { Vec::new() };
         let last = |kinds: &[&str]| events.iter().rfind(|event| kinds.contains(&event.kind.as_str()));
         let closer = if is_closed { last(&["close"]).and_then(|event| event.user.clone()) } else { None };
-        Ok(Some(MrFacts {
+        let queue = if is_open { Queue::of(&pull, &events) } else { Queue::Outside };
+        Ok(Some(queue.apply_to(MrFacts {
             state,
             target_head: Some(target.commit.id),
             armed: is_open && last(&[AUTO_MERGE_SET, "pull_cancel_scheduled_merge"]).is_some_and(|event| event.kind == AUTO_MERGE_SET),
@@ -145,7 +149,7 @@ impl Repository<'_> {
             approvals,
             is_reviewed,
             ..plain
-        }))
+        })))
     }
 
     /// `now` is the time of the server's clock.
@@ -155,7 +159,7 @@ impl Repository<'_> {
 
     /// Gitea removes comments on code from a page after it has cut the page, so only an empty page ends this list. Without such comments,
     /// a page with only one event ends it too. That is usually Muster's own push.
-    async fn timeline(&self, pull: &Pull) -> ForgeResult<Vec<Event>> {
+    pub async fn timeline(&self, pull: &Pull) -> ForgeResult<Vec<Event>> {
         let full = if pull.state == "open" && pull.review_comments == 0 { 2 } else { 1 };
         self.list("read the timeline", &format!("issues/{}/timeline", pull.number), full, identity).await
     }

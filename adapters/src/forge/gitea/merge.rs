@@ -46,6 +46,7 @@ impl Repository<'_> {
         let reply = self.post_merge("merge the pull request", number, head_sha, message).await?;
         match reply.status {
             200 => Ok(MergeAnswer::Merged),
+            201 => Ok(MergeAnswer::Queued),
             404 => Ok(MergeAnswer::NotYet { reason: "the pull request is closed".to_owned() }),
             // A conflict that Gitea had not noticed comes as Git's output, without a message.
             409 if String::from_utf8_lossy(&reply.body).contains("CONFLICT") => Ok(MergeAnswer::Conflict),
@@ -63,7 +64,7 @@ fn refusal(reason: String) -> ForgeResult<MergeAnswer> {
         Ok(MergeAnswer::NotYet { reason })
     } else if says(&["behind the base"]) {
         Ok(MergeAnswer::NeedsRebase)
-    } else if says(&["approvals", "requested changes", "review requests", "work in progress"]) {
+    } else if says(&["approvals", "requested changes", "review requests", "code owner", "work in progress"]) {
         Ok(MergeAnswer::NeedsPeople { reason })
     } else if says(&["protected files"]) {
         Ok(MergeAnswer::ContentRefused { reason })

@@ -46,7 +46,7 @@ impl Repository<'_> {
         }
     }
 
-    /// The pull request of the branch, in any state.
+    /// The pull request of the branch, in any state. Gitea 29 deprecates this route, but still has it.
     pub async fn pull_of(&self, branch: &str) -> ForgeResult<Option<Pull>> {
         self.find("find the pull request", &format!("pulls/{}/{}", encoded(self.target_branch), encoded_path(branch))).await
     }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use futures_util::future::try_join_all;
+use futures_util::future::{BoxFuture, try_join_all};
 use model::paths::folders_above;
 use serde::Deserialize;
 
@@ -25,6 +25,16 @@ pub(super) struct Page {
     tree: Option<Vec<Entry>>,
     /// Older servers also call the last page `truncated`, so only this number shows the end.
     total_count: usize,
+    #[serde(default)]
+    truncated: bool,
+}
+
+/// What a page says about its list.
+struct Listed {
+    entries: Vec<FolderEntry>,
+    /// How many pages of this size the list has.
+    pages: usize,
+    is_truncated: bool,
 }
 
 #[derive(Clone, Deserialize)]
@@ -89,11 +99,12 @@ impl Repository<'_> {
         let name = &self.settings.full_name;
         let may_be_small = is_root && self.settings.size < SMALL_KB && self.gitea.large.get(name).is_none();
         if subfolders > if may_be_small { 0 } else { FEW_SUBFOLDERS } {
-            let (first, pages) = self.page(tree, Depth::All, 1).await?;
+            let first = self.page(tree, Depth::All, 1).await?;
+            let pages = first.pages;
             // Without the whole list, each folder on the way to many paths costs a call.
             let folders = || tree.inner(paths).flat_map(folders_above).collect::<BTreeSet<_>>().len();
             if pages <= subfolders || subfolders > FEW_SUBFOLDERS && pages <= folders() {
-                return Ok((self.with_later_pages(tree, Depth::All, first, pages).await?, Depth::All));
+                return Ok((self.with_later_pages(tree, Depth::All, first).await?, Depth::All));
             }
             if is_root {
                 self.gitea.large.put(name.clone(), 0, ());
@@ -103,19 +114,16 @@ impl Repository<'_> {
     }
 
     async fn list_tree(&self, tree: &Tree, depth: Depth) -> ForgeResult<Vec<FolderEntry>> {
-        let (first, pages) = self.page(tree, depth, 1).await?;
-        let pages = if let Depth::Calls(most) = depth { pages.min(most) } else { pages };
-        self.with_later_pages(tree, depth, first, pages).await
+        let mut first = self.page(tree, depth, 1).await?;
+        if let Depth::Calls(most) = depth {
+            first.pages = first.pages.min(most);
+        }
+        self.with_later_pages(tree, depth, first).await
     }
 
     /// Each page costs Gitea the time of the whole list, so the pages are read only if the trees cannot be fetched.
-    async fn with_later_pages(
-        &self,
-        tree: &Tree,
-        depth: Depth,
-        mut entries: Vec<FolderEntry>,
-        pages: usize,
-    ) -> ForgeResult<Vec<FolderEntry>> {
+    async fn with_later_pages(&self, tree: &Tree, depth: Depth, first: Listed) -> ForgeResult<Vec<FolderEntry>> {
+        let Listed { mut entries, pages, mut is_truncated } = first;
         if pages > 1
             && !matches!(depth, Depth::Calls(_))
             && let Ok(trees) = self.fetch_trees(&tree.id).await
@@ -124,13 +132,31 @@ impl Repository<'_> {
             return Ok(all);
         }
         for page in 2..=pages {
-            entries.extend(self.page(tree, depth, page).await?.0);
+            let later = self.page(tree, depth, page).await?;
+            entries.extend(later.entries);
+            is_truncated = later.is_truncated;
+        }
+
+        // Gitea 29 cuts a list of all levels at 100,000 entries or 7 MB. Only the last page shows that.
+        if is_truncated && depth == Depth::All {
+            return self.list_in_parts(tree).await;
         }
         Ok(entries)
     }
 
-    /// The entries of one page, and how many pages of this size the list has.
-    async fn page(&self, tree: &Tree, depth: Depth, page: usize) -> ForgeResult<(Vec<FolderEntry>, usize)> {
+    /// All levels of a folder, with one list for each of its subfolders.
+    fn list_in_parts<'a>(&'a self, tree: &'a Tree) -> BoxFuture<'a, ForgeResult<Vec<FolderEntry>>> {
+        Box::pin(async move {
+            let mut entries = self.list_tree(tree, Depth::One).await?;
+            let subfolders: Vec<Tree> = entries.iter().filter_map(Tree::of).collect();
+            for subfolder in &subfolders {
+                entries.extend(self.list_tree(subfolder, Depth::All).await?);
+            }
+            Ok(entries)
+        })
+    }
+
+    async fn page(&self, tree: &Tree, depth: Depth, page: usize) -> ForgeResult<Listed> {
         let route = format!("git/trees/{}?recursive={}&per_page=1000&page={page}", tree.id, depth == Depth::All);
         let page = match self.gitea.trees.get(&self.route(&route)) {
             Some(page) => page,
@@ -150,7 +176,7 @@ impl Repository<'_> {
         // Older servers fill the last page with empty entries.
         let entries: Vec<FolderEntry> = page.tree.into_iter().flatten().filter(|one| !one.path.is_empty()).map(entry).collect();
         let pages = page.total_count.div_ceil(entries.len().max(1));
-        Ok((entries, pages))
+        Ok(Listed { entries, pages, is_truncated: page.truncated })
     }
 
     pub async fn list_folder(&self, commit: &str, folder: &str, depth: Depth) -> ForgeResult<Vec<FolderEntry>> {

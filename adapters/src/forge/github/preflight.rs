@@ -1,16 +1,18 @@
 //! Checks the settings and rules of a repository, and Muster's rights there. It needs no right of an administrator.
 
+mod verdicts;
+
 use std::collections::BTreeSet;
 
 use model::ids::BRANCH_ROOT;
 use serde_json::{Value, json};
 
-use super::merge::NO_MERGE_METHOD;
 use super::repository::Repository;
-use super::rules::{Rule, Rules};
+use super::rules::Rules;
 use crate::forge::http::encoding::encoded_path;
-use crate::forge::own_merge::{CHECKS_SETTING, found};
+use crate::forge::own_merge::found;
 use crate::forge::{CiSigns, ForgeError, ForgeResult, Preflight};
+use verdicts::Facts;
 
 /// The App's permissions: GitHub's key, the name in the App's settings, and the level.
 const PERMISSIONS: [(&str, &str, &str); 5] = [
@@ -20,137 +22,58 @@ const PERMISSIONS: [(&str, &str, &str); 5] = [
     ("checks", "Checks", "read"),
     ("statuses", "Commit statuses", "read"),
 ];
-/// Rules that can refuse a commit or a branch. Muster does not evaluate their patterns.
-const PATTERNS: [&str; 8] = [
-    "commit_message_pattern",
-    "commit_author_email_pattern",
-    "committer_email_pattern",
-    "branch_name_pattern",
-    "file_path_restriction",
-    "file_extension_restriction",
-    "max_file_path_length",
-    "max_file_size",
-];
-/// Rules whose results are no required checks.
-const UNREAD_RESULTS: [&str; 2] = ["workflows", "code_scanning"];
-const EXPIRES_SOON_DAYS: i64 = 30;
 const RECENT_HEADS: &str = "query RecentHeads($owner: String!, $name: String!) { \
     repository(owner: $owner, name: $name) { pullRequests(last: 5) { nodes { headRefOid } } } }";
 
 impl Repository<'_> {
     pub async fn preflight(&self) -> ForgeResult<Preflight> {
-        let settings = &self.settings;
-        let branch = &self.project.target_branch;
-        let mut refusals = self.lacking_rights().await?;
+        let project_id = self.settings.database_id;
+        let refusals = self.lacking_rights().await?;
         if !refusals.is_empty() {
-            return Ok(Preflight {
-                project_id: settings.database_id,
-                refusals,
-                problems: Vec::new(),
-                warnings: Vec::new(),
-                must_be_up_to_date: false,
-            });
+            return Ok(Preflight { project_id, refusals, problems: Vec::new(), warnings: Vec::new(), must_be_up_to_date: false });
         }
+
+        let facts = self.preflight_facts().await?;
+        Ok(Preflight {
+            project_id,
+            refusals: facts.refusals(),
+            problems: facts.problems(),
+            warnings: facts.warnings(),
+            must_be_up_to_date: facts.is_strict == Some(true),
+        })
+    }
+
+    async fn preflight_facts(&self) -> ForgeResult<Facts<'_>> {
         let head = self.target_head().await?;
         let rules = self.rules().await?;
-        let cannot_read_checks = match self.checks(&head, &rules.checks).await {
-            Err(ForgeError::Unauthorized { .. }) => true,
-            checks => checks.map(|_| false)?,
+        let can_read_checks = match self.checks(&head, &rules.checks).await {
+            Ok(_) => true,
+            Err(ForgeError::Unauthorized { .. }) => false,
+            Err(error) => return Err(error),
         };
         let of_batches = self.rules_of(&format!("{BRANCH_ROOT}default/{:032}", 0)).await?.unwrap_or_default();
-        let batches_have = |kind: &str| of_batches.iter().any(|rule| rule.kind == kind);
-        // In a ruleset, `**` at the end matches no slash, and the branch of a batch has two.
-        let exclude_batches = format!("exclude `{BRANCH_ROOT}**/*` from it");
-        let checks_new_branches =
-            |rule: &Rule| rule.kind == "required_status_checks" && rule.parameters["do_not_enforce_on_create"] != true;
-        let signatures = rules.needs_signatures || batches_have("required_signatures");
-        let has_queue = rules.has("merge_queue") || settings.merge_queue.is_some();
-        let on_github = if rules.plan_lacks_rules {
-            "GitHub's free plan has no rulesets for a private repository, so choose another plan"
-        } else {
-            "add a ruleset that names the checks that must pass"
-        };
-        refusals.extend(found([
-            (settings.is_archived, "The repository is archived, so it accepts no commit".to_owned()),
-            (cannot_read_checks, "Muster's token cannot read checks; use an App, or a classic token with the scope `repo`".to_owned()),
-            (rules.methods.is_empty() && !has_queue, NO_MERGE_METHOD.to_owned()),
-            (
-                rules.checks.is_empty() && !self.project.has_no_checks(),
-                format!("The branch {branch} requires no status check; {on_github}. {CHECKS_SETTING}"),
-            ),
-            (rules.has("update"), format!("A ruleset restricts updates of {branch}, and Muster bypasses no rule; remove that rule")),
-            (
-                batches_have("creation") || of_batches.iter().any(checks_new_branches),
-                format!("A ruleset forbids new branches of Muster, or requires checks for them; {exclude_batches}"),
-            ),
-            (
-                signatures && !self.github.is_app(),
-                "A rule requires signed commits, and GitHub signs only those of an App; sign in as an App".to_owned(),
-            ),
-        ]));
-        let patterns: Vec<&str> = PATTERNS.into_iter().filter(|kind| rules.has(kind) || batches_have(kind)).collect();
+
+        let has_queue = rules.has("merge_queue") || self.settings.merge_queue.is_some();
         let is_strict = if has_queue { Some(false) } else { self.must_be_up_to_date(&rules).await? };
-        let protection = settings.protection();
-        let needs_owners =
-            protection.requires_code_owner_reviews || rules.rules.iter().any(|rule| rule.parameters["require_code_owner_review"] == true);
-        let unread: Vec<&str> = UNREAD_RESULTS.into_iter().filter(|kind| rules.has(kind)).collect();
         let permissions = self.github.permissions(self.project).await?;
-        let cannot_queue = has_queue && permissions.is_some_and(|given| given.get("merge_queues").is_none_or(|level| level != "write"));
+        let can_use_queues = permissions.is_none_or(|given| given.get("merge_queues").is_some_and(|level| level == "write"));
         let can_bypass = self.can_bypass(&rules).await? == Some(true);
-        let days_left = self.github.term().await?.days_left.filter(|days| *days <= EXPIRES_SOON_DAYS);
-        let warnings = found([
-            (
-                rules.approvals > 0,
-                format!("The branch {branch} requires approvals, so each batch waits until people approve its pull request"),
-            ),
-            (
-                needs_owners && rules.approvals == 0,
-                format!("The branch {branch} requires reviews by code owners, so a batch with their files waits until they approve"),
-            ),
-            (
-                is_strict.is_none(),
-                format!(
-                    "Muster may not read whether the protection of {branch} requires pull requests to be up to date, which would cost \
-                     a batch another pipeline after each other push; give the App \"Administration: read\", or require the checks in a ruleset"
-                ),
-            ),
-        ]);
-        let problems = found([
-            (
-                protection.viewer_can_push == Some(false),
-                format!(
-                    "GitHub says that Muster may not push to {branch}; if the branch is locked or restricts who can push, no batch can merge"
-                ),
-            ),
-            (
-                !unread.is_empty(),
-                format!(
-                    "Muster does not read the results of these rules, so a batch that breaks one waits for people: {}; also name their \
-                     jobs as required checks",
-                    unread.join(", ")
-                ),
-            ),
-            (cannot_queue, format!("The branch {branch} has a merge queue, and the App lacks the permission \"Merge queues: write\"")),
-            (
-                is_strict == Some(true),
-                format!("A pull request must be up to date, so each other push to {branch} costs each open batch another pipeline"),
-            ),
-            (
-                rules.has("required_deployments"),
-                format!("The branch {branch} requires deployments, so each batch waits until its commit is deployed"),
-            ),
-            (
-                can_bypass,
-                format!("Muster may bypass a ruleset of {branch}, and so may a thief of its token; remove it from the bypass list"),
-            ),
-            (batches_have("deletion"), format!("A ruleset forbids the deletion of Muster's branches; {exclude_batches}")),
-            (
-                !patterns.is_empty(),
-                format!("These rules can refuse a batch, and Muster cannot check them in advance: {}", patterns.join(", ")),
-            ),
-            (days_left.is_some(), format!("Muster's token expires in {} days; make a new one", days_left.unwrap_or_default())),
-        ]);
-        Ok(Preflight { project_id: settings.database_id, refusals, problems, warnings, must_be_up_to_date: is_strict == Some(true) })
+        let token_days_left = self.github.term().await?.days_left;
+
+        Ok(Facts {
+            settings: &self.settings,
+            branch: &self.project.target_branch,
+            rules,
+            of_batches,
+            needs_checks: !self.project.has_no_checks(),
+            has_queue,
+            is_strict,
+            is_app: self.github.is_app(),
+            can_read_checks,
+            can_use_queues,
+            can_bypass,
+            token_days_left,
+        })
     }
 
     pub async fn ci_signs(&self) -> ForgeResult<CiSigns> {

@@ -50,7 +50,7 @@ impl Repository<'_> {
     }
 
     /// GitLab answers 201 in either case, with the result in the body. A merge request that is not armed is no error, and
-    /// the second read shows a refusal.
+    /// the second read shows a refusal. By the notes of other clients, GitLab 19.5 deprecates this route, but still has it.
     async fn cancel_auto_merge(&self, iid: u64) -> ForgeResult<()> {
         let route = format!("merge_requests/{iid}/cancel_merge_when_pipeline_succeeds");
         let reply = self.post("cancel auto-merge", &route, &json!({})).await?;

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::Changed;
-use crate::{PauseCause, reports_fault};
+use crate::PauseCause;
 
 #[derive(Debug, Serialize, Deserialize)]
 pub struct PartitionList {
@@ -14,7 +14,7 @@ pub struct PartitionList {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub removed: Vec<PartitionView>,
     /// The forge of all partitions.
-    pub forge_url: Option<String>,
+    pub forge_url: String,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -95,7 +95,7 @@ pub struct PauseView {
 
 impl PauseView {
     pub fn reports_fault(&self) -> bool {
-        self.cause.map_or_else(|| reports_fault(&self.by, &self.reason), PauseCause::is_fault)
+        self.cause.is_some_and(PauseCause::is_fault)
     }
 }
 

@@ -6,8 +6,6 @@ use serde_json::Value;
 #[derive(Debug, Serialize, Deserialize)]
 pub struct RuleSets {
     pub rule_sets: Vec<RuleSetView>,
-    #[serde(default)]
-    pub fenced: bool,
 }
 
 #[derive(Debug, Default, Serialize, Deserialize)]

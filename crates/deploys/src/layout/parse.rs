@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use edits::Format;
 use model::decide::values::stages::stage;
-use model::paths::SERVICES_FILE;
+use model::paths::{SERVICES_FILE, check_size};
 use serde_json::Value;
 
 use super::pattern::{self, ENVIRONMENT, REGION, SERVICE};
@@ -16,6 +16,8 @@ pub const MISNAMED_FILE: &str = "muster-services.yml";
 
 const FILE_BYTES_MAX: usize = 64 * 1024;
 const ENVIRONMENTS_MAX: usize = 50;
+/// Each path can repeat the name.
+const ENVIRONMENT_BYTES_MAX: usize = 64;
 const FILES_OF_LIST_MAX: usize = 100;
 /// Each path counts once for each environment, and for each YAML alias that repeats it.
 const PATTERNS_MAX: usize = 20_000;
@@ -113,7 +115,13 @@ fn top(root: &Value) -> Result<(Vec<String>, &[Value]), Mistake> {
     check_keys(root, &["environments", "services"], "the file")?;
 
     let environments = texts(&root["environments"], "environments", "[staging, prod]")?;
+    if environments.len() > ENVIRONMENTS_MAX {
+        return mistake("environments", format!("there are more than {ENVIRONMENTS_MAX} environments; use {REGION} in a path"));
+    }
     for (number, name) in environments.iter().enumerate() {
+        if name.len() > ENVIRONMENT_BYTES_MAX {
+            return mistake(name, format!("the name of an environment has more than {ENVIRONMENT_BYTES_MAX} bytes"));
+        }
         if name.is_empty() || !name.chars().all(|c| c.is_alphanumeric() || "-_.".contains(c)) {
             return mistake(
                 name,
@@ -123,9 +131,6 @@ fn top(root: &Value) -> Result<(Vec<String>, &[Value]), Mistake> {
         if environments[..number].contains(name) {
             return mistake(name, format!("environments has {name} twice"));
         }
-    }
-    if environments.len() > ENVIRONMENTS_MAX {
-        return mistake("environments", format!("there are more than {ENVIRONMENTS_MAX} environments; use {REGION} in a path"));
     }
 
     match root["services"].as_array() {
@@ -164,6 +169,9 @@ fn entry(item: &Value, environments: &[String]) -> Result<Entry, Mistake> {
             return mistake("name:", format!("the paths have {SERVICE}, which names the service; remove name"));
         }
         Value::String(name) if !name.is_empty() && !name.contains(|c: char| c.is_whitespace() || c.is_control()) => Some(name.clone()),
+        Value::Number(_) | Value::Bool(_) => {
+            return mistake("name:", "YAML does not read this name as a text; put it in quotes".to_owned());
+        }
         _ => return mistake("name:", "name must be one word, such as shop".to_owned()),
     };
     let versions = if item["versions"].is_null() { Vec::new() } else { texts(&item["versions"], "versions", "[app.version]")? };
@@ -197,17 +205,19 @@ fn check_order(entry: &Entry) -> Result<(), Mistake> {
 }
 
 fn patterns(list: &Value, key: &str, format: Option<Format>) -> Result<Vec<String>, Mistake> {
-    let mut patterns = Vec::new();
-    for text in texts(list, key, "[\"apps/{service}/{environment}/values.yaml\"]")? {
-        let text = text.trim_start_matches("./").trim_start_matches('/');
-        pattern::check(text, format).or_else(|cause| mistake(text, cause))?;
-        patterns.push(text.to_owned());
-    }
-    if patterns.len() > FILES_OF_LIST_MAX {
+    let written = texts(list, key, "[\"apps/{service}/{environment}/values.yaml\"]")?;
+    if written.len() > FILES_OF_LIST_MAX {
         return mistake(
             &format!("{key}:"),
             format!("{key} has more than {FILES_OF_LIST_MAX} paths; give each part of a service its own entry"),
         );
+    }
+
+    let mut patterns = Vec::new();
+    for text in written {
+        let text = text.trim_start_matches("./").trim_start_matches('/');
+        check_size(text).and_then(|()| pattern::check(text, format)).or_else(|cause| mistake(text, cause))?;
+        patterns.push(text.to_owned());
     }
     Ok(patterns)
 }

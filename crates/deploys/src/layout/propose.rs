@@ -56,6 +56,8 @@ struct OwnFile<'p> {
     rest: &'p str,
 }
 
+type Side<'p> = (usize, usize, &'p str);
+
 /// Equal for the files that one pattern can fit.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Shape<'p> {
@@ -78,16 +80,21 @@ impl<'p> OwnFile<'p> {
         Shape { around_environment: self.names.iter().map(around).collect(), extension: self.rest.strip_prefix('.') }
     }
 
-    /// The pattern that fits all files of the group, and the texts of its stars in this file.
-    fn pattern(&self, group: &[Self]) -> (String, Vec<&'p str>) {
+    /// The text before or after each [`MARK`], with the position of its name and its own position in that name.
+    fn sides(&self) -> impl Iterator<Item = Side<'p>> {
+        let sides = |(position, name): (usize, &'p str)| name.split(MARK).enumerate().map(move |(side, text)| (position, side, text));
+        self.names.iter().copied().enumerate().flat_map(sides)
+    }
+
+    /// The pattern that fits all files with these common sides, and the texts of its stars in this file.
+    fn pattern(&self, common: &BTreeSet<Side<'p>>) -> (String, Vec<&'p str>) {
         let mut texts = Vec::new();
         let mut names = Vec::new();
         for (position, name) in self.names.iter().enumerate() {
             let mut sides = Vec::new();
             for (side, own) in name.split(MARK).enumerate() {
-                let is_common = group.iter().all(|other| other.names[position].split(MARK).nth(side) == Some(own));
                 let text = if name.contains(MARK) { own.trim_matches(SEPARATORS) } else { own };
-                if is_common {
+                if common.contains(&(position, side, own)) {
                     sides.push(own.to_owned());
                 } else {
                     texts.push(text);
@@ -181,8 +188,9 @@ fn entries(table: &Table, own_paths: &BTreeSet<String>) -> Result<Vec<Files>, St
 
     let shared = table.shared_files();
     let mut entries = Vec::<Files>::new();
-    for (file, group) in groups.values().flat_map(|group| group.iter().map(move |file| (file, group))) {
-        let (own, texts) = file.pattern(group);
+    let groups = Vec::from_iter(groups.values().map(|group| (group, common_sides(group))));
+    for (file, common) in groups.iter().flat_map(|(group, common)| group.iter().map(move |file| (file, common))) {
+        let (own, texts) = file.pattern(common);
         if let Some(name) = texts.iter().find(|text| is_region(text)) {
             return Err(format!("the paths do not show whether {name} is a service or a region; write {REGION} for a region"));
         }
@@ -204,6 +212,10 @@ fn entries(table: &Table, own_paths: &BTreeSet<String>) -> Result<Vec<Files>, St
         entries.push(files);
     }
     Ok(entries)
+}
+
+fn common_sides<'p>(group: &[OwnFile<'p>]) -> BTreeSet<Side<'p>> {
+    group.iter().map(|file| BTreeSet::from_iter(file.sides())).reduce(|common, own| &common & &own).unwrap_or_default()
 }
 
 fn name_of_service(path: &str) -> Option<String> {

@@ -26,10 +26,12 @@ pub(super) fn changed(own: &FileEdits<'_>, files: &Files<'_>, Direction { from, 
     let FileEdits { file, written, repeated, sides } = own;
     let path = file.path;
     let Some(text) = edits::apply(path, Some(file.text), std::slice::from_ref(written)).text else { return Ok(Vec::new()) };
-    let edited = file.with_text(&text);
+    // Each of many services can have only aliases in this file, so it is not parsed again for them.
+    let with_edits = (text != file.text).then(|| file.with_text(&text));
+    let new_value = |place: &Edit| with_edits.as_ref().map_or_else(|| file.value(place), |edited| edited.value(place));
 
     for edit in repeated {
-        let new = edited.value(edit);
+        let new = new_value(edit);
         let wanted = values_of(edit).1;
         if !is_same_version(&wanted, &new) && (is_set(&wanted) || is_set(&new)) {
             let named = ChangedPlace(Some(edit)).in_words(path);
@@ -38,6 +40,7 @@ pub(super) fn changed(own: &FileEdits<'_>, files: &Files<'_>, Direction { from, 
         }
     }
 
+    let Some(edited) = &with_edits else { return Ok(Vec::new()) };
     let mut others = Vec::new();
     leaves::visit(edited.documents().unwrap_or_default(), file.format, &mut |leaf| {
         let place = leaf.place(None);
@@ -54,13 +57,13 @@ pub(super) fn changed(own: &FileEdits<'_>, files: &Files<'_>, Direction { from, 
         }
 
         let named = ChangedPlace(Some(&alias)).in_words(path);
-        let is_planned = repeated.iter().any(|edit| edits::collide(edit, &alias));
         let place = FileEdit { path: path.to_owned(), edit: alias };
         let later = sides[1].iter().position(|other| other == path).map_or(&[][..], |position| &sides[1][position + 1..]);
         let is_overridden = read_last(&place, later, files).is_some();
 
         let in_source = read_last(&place, &sides[0], files).map(|(_, value)| value).unwrap_or_default();
-        if !is_planned && !is_overridden && is_set(&in_source) && !is_same_version(&in_source, &new) {
+        let is_planned = || repeated.iter().any(|edit| edits::collide(edit, &place.edit));
+        if !is_overridden && is_set(&in_source) && !is_same_version(&in_source, &new) && !is_planned() {
             let [wanted, old] = [in_source, old].map(|value| value.in_words().unwrap_or_default());
             return Err(format!("{named} is an alias with the value {old}, and would change too, but {from} has {wanted} there"));
         }

@@ -12,6 +12,7 @@ use model::request::FileEdit;
 
 use super::copied::{Copied, is_same_key, is_same_version, is_set, with_partners};
 use super::files::check_readable;
+use super::hidden::quoted;
 use super::pairs::{Service, Version, Writing, has_version};
 use super::settings::{follows_others, is_setting};
 use super::trials::{self, Trial};
@@ -198,7 +199,8 @@ impl<'p> Planner<'p> {
         let Direction { from, to } = self.direction;
         if let Some(tracked) = copies.iter().find(|one| follows_others(one)) {
             if !tracked.stays() {
-                let [old, new] = [&tracked.old, &tracked.new].map(|value| value.in_words().unwrap_or_default());
+                let old = quoted(&tracked.old, &tracked.pair.to, self.files);
+                let new = quoted(&tracked.new, &tracked.pair.from, self.files);
                 plan.left
                     .insert(format!("{} is {old} in {to}, and {new} in {from}. Muster copies no branch and no range", tracked.shown().key));
             }
@@ -216,10 +218,9 @@ impl<'p> Planner<'p> {
             }
         }
         if !has_new_version {
-            for pinned in copies.iter().filter(|one| is_set(one.replaced()) && !one.stays()).map(Copied::shown) {
-                let old = pinned.old.unwrap_or_default();
-                plan.notes
-                    .insert(format!("{} is {old} in {to}, which pins the image more exactly than {from}. That value stays.", pinned.key));
+            for pinned in copies.iter().filter(|one| is_set(one.replaced()) && !one.stays()) {
+                let (key, old) = (pinned.shown().key, quoted(&pinned.old, &pinned.pair.to, self.files));
+                plan.notes.insert(format!("{key} is {old} in {to}, which pins the image more exactly than {from}. That value stays."));
             }
             return Ok(());
         }
@@ -280,7 +281,7 @@ impl<'p> Planner<'p> {
         if !is_set(&copied.new) {
             let mut underway = copied.deciding().filter_map(|place| underway::other_value(place, copied, self.open, self.files));
             let gets = underway.find(is_set).unwrap_or_else(|| copied.old.clone());
-            let old = gets.in_words().unwrap_or_default();
+            let old = quoted(&gets, &copied.pair.to, self.files);
             return Ok(is_set(&gets).then(|| format!("{place} is {old} in {to}, and {from} has no such value")));
         }
 
@@ -288,7 +289,7 @@ impl<'p> Planner<'p> {
         match &version.writing {
             Writing::ProbablyInherited { path, value, layout } if has_file && !is_same_version(value, &copied.new) => Err(format!(
                 "{to} lacks {place}, and probably inherits {} from {path}. To let Muster add an override, declare that in {SERVICES_FILE}:\n{layout}",
-                value.in_words().unwrap_or_default()
+                quoted(value, &FileEdit { path: path.clone(), edit: copied.pair.to.edit.clone() }, self.files)
             )),
             Writing::ProbablyInherited { path, .. } if has_file => {
                 Ok(Some(format!("{to} lacks {place}, and probably inherits the same from {path}")))

@@ -2,12 +2,14 @@
 
 use edits::images::KeyKind;
 use edits::{Edit, Step};
+use model::decide::values::Kept;
 use model::decide::values::stages::stage;
 use model::request::ChangedPlace;
 use model::request::FileEdit;
 
 use super::Direction;
 use super::files::read_last;
+use super::hidden::quoted;
 use super::pairs::Version;
 use crate::file::Files;
 use crate::leaves::{item, keys_of, place_at};
@@ -39,7 +41,11 @@ pub(super) fn other_names(version: &Version, files: &Files<'_>, direction: Direc
         let is_other = source.as_ref().zip(destination.as_ref()).is_some_and(|(a, b)| own_words(a, direction) != own_words(b, direction));
 
         let key = ChangedPlace(Some(&in_destination)).key();
-        let [source, destination] = [source, destination].map(|name| name.unwrap_or_else(|| "not set".to_owned()));
+        let shown = |name: Option<String>, tag: &FileEdit, edit: Edit| match name {
+            Some(name) => quoted(&Kept::Value(name.into()), &FileEdit { path: tag.path.clone(), edit }, files),
+            None => "not set".to_owned(),
+        };
+        let (source, destination) = (shown(source, &tags.from, in_source), shown(destination, &tags.to, in_destination));
         names.push(OtherName {
             words: format!("{key} is {source} in {from}, and {destination} in {to}"),
             is_other_image: is_other && !is_address,

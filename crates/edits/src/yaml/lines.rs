@@ -24,7 +24,17 @@ pub(super) fn rewrite(change: &mut Change<'_>, id: Id) {
             None => empty(change, id, &entries),
         };
     };
+    // A line behind an open text would add a line end to that text. The order of keys has no meaning, so they go above it.
+    let has_open_text =
+        change.tree.open_text.map(|text| change.place(text)).is_some_and(|text| last.start < text.start && last.end == text.end);
+    let above_last = (has_open_text && is_map(id) && source.starts_line(last.start)).then(|| change.above(last));
     for (after, new) in added {
+        if let Some(above) = above_last
+            && after == Some(entries.len() - 1)
+        {
+            change.splice.put_lines(above, format!("{indent}{new}{gap}"));
+            continue;
+        }
         match after {
             Some(at) => change.splice.put_lines_after(source, entries[at].end, format!("{gap}{indent}{new}")),
             None if source.starts_line(first.start) => change.splice.put_lines(change.above(next), format!("{indent}{new}{gap}")),

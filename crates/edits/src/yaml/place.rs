@@ -1,6 +1,6 @@
 //! Finds the places that the parser does not report: dashes, headers of block texts, anchors and tags.
 
-use crate::source::{Comments, Source};
+use crate::source::{Comments, Source, line_of};
 use crate::tree::{Id, Kind, NodeSpan, Shape, Tree};
 
 /// Sets the places of a node and of all nodes in it. `after` is the end of the text before the node.
@@ -27,7 +27,10 @@ impl Walk<'_> {
         } else {
             place.start = self.source.skip(place.after);
             if place.shape == Shape::BlockText {
-                place.end = self.end_of_block_text(&place)?;
+                place.end = self.end_of_block_text(&place, tree.text(id).unwrap_or_default())?;
+                if self.is_open(&place) {
+                    tree.open_text = Some(id);
+                }
             }
         }
         tree.nodes[id].place = Some(place);
@@ -99,7 +102,7 @@ impl Walk<'_> {
     }
 
     /// The end of a block text. With `+` in its header, the blank lines behind the text belong to it.
-    fn end_of_block_text(&self, place: &NodeSpan) -> Result<usize, String> {
+    fn end_of_block_text(&self, place: &NodeSpan, value: &str) -> Result<usize, String> {
         let Source { text, .. } = self.source;
         let body = self.source.next_line(place.start);
         let header = text[place.start..body].split_ascii_whitespace().next().unwrap_or_default();
@@ -117,12 +120,29 @@ impl Walk<'_> {
         } else {
             body_text.trim_end()
         };
-        Ok(if kept.is_empty() { place.start + header.len() } else { body + kept.len() })
+        let mut end = if kept.is_empty() { place.start + header.len() } else { body + kept.len() };
+
+        // A line with more spaces than the indent belongs to the text.
+        if !header.contains('+') {
+            let lines = value.trim_end_matches('\n');
+            let words = lines.trim_end();
+            let blank_lines = lines[words.len()..].matches('\n').count() + usize::from(words.is_empty() && !lines.is_empty());
+            for _ in 0..blank_lines {
+                end = self.source.line_stop(self.source.next_line(end));
+            }
+        }
+        Ok(end)
+    }
+
+    /// See [`Tree::open_text`]. With `-` in its header, no program adds a line end.
+    fn is_open(&self, block: &NodeSpan) -> bool {
+        let text = self.source.text;
+        let header = text[block.start..].split_ascii_whitespace().next().unwrap_or_default();
+        !header.contains('-') && self.source.next_line(block.start) < block.end && !text[block.end..].contains('\n')
     }
 
     fn lost(&self, at: usize) -> String {
-        let line = self.source.text[..at].matches('\n').count() + 1;
-        format!("line {line} is written in a way that cannot be edited")
+        format!("line {} is written in a way that cannot be edited", line_of(self.source.text, at))
     }
 }
 

@@ -119,7 +119,7 @@ fn an_edit_that_would_change_other_entries_is_refused() {
     let edit = |written| serde_json::from_value::<Edit>(written).expect("an edit");
     let scattered = "[a]\nx = 1\n\n[b]\ny = 2\n\n[a.c]\nz = 3\n";
     let said = refusal("a.toml", scattered, &edit(json!({"at": ["a"], "unset": true})));
-    assert_eq!(said, "a.toml: a: this cannot be written there: the file would have a different content");
+    assert!(said.starts_with("a.toml: a: this cannot be written there: the file would have a different content, because"), "{said}");
     let only = apply("a.toml", Some("[[a.c]]\nz = 3\n\n[b]\n"), &[vec![edit(json!({"at": ["a", "c"], "remove": {"z": 3}}))]]);
     assert_eq!(only.text.as_deref(), Some("[b]\n"));
 }
@@ -184,4 +184,15 @@ fn aliases_are_replaced_only_within_the_limits() {
     assert_eq!(edits::holds("a.yaml", Some(&repeating), &[add()]), Ok(false));
     let merging = "a: &a {x: 1, y: !!str 2}\nb: &b {<<: *a, x: 3}\nc: {<<: [*b, *a], z: 1.50}\n";
     assert_eq!(edits::settings(merging, Format::Yaml).expect("YAML")["c"], json!({ "x": 3, "y": "2", "z": 1.5 }));
+}
+
+#[test]
+fn an_edit_has_at_most_100_steps() {
+    let deep = |steps: usize| serde_json::from_value::<Edit>(json!({"at": vec!["a"; steps], "set": 1, "create": true})).expect("an edit");
+    for (path, text) in [("a.yaml", "b: 1\n"), ("a.json", "{}")] {
+        assert!(apply(path, Some(text), &[vec![deep(100)]]).outcomes[0].is_ok(), "{path}");
+        for steps in [101, 100_000] {
+            assert!(refusal(path, text, &deep(steps)).ends_with(&format!("has {steps} steps, but the limit is 100")));
+        }
+    }
 }

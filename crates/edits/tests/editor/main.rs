@@ -13,3 +13,4 @@ mod releases;
 mod restoring;
 mod team;
 mod written;
+mod yaml_forms;

@@ -234,7 +234,14 @@ pub(super) fn check_change(problems: &mut Vec<InputError>, body: BodyChange<'_>,
     }
     let files = body.files.unwrap_or_default();
     let edits = body.edits.unwrap_or_default();
-    for (name, count, most) in [("files", files.len(), FILES_MAX), ("edits", edits.len(), EDITS_MAX)] {
+    let counts = [
+        ("files", files.len(), FILES_MAX),
+        ("edits", edits.len(), EDITS_MAX),
+        ("written_in", body.written_in.map_or(0, |all| all.len()), EDITS_MAX),
+        ("keep_type", body.keep_type.map_or(0, |all| all.len()), EDITS_MAX),
+        ("keep_form", body.keep_form.map_or(0, |all| all.len()), EDITS_MAX),
+    ];
+    for (name, count, most) in counts {
         if count > most {
             problems.push(InputError::invalid(
                 &format!("change.{name}"),
@@ -303,6 +310,9 @@ fn check_edit(problems: &mut Vec<InputError>, name: &str, edit: &RawValue, actio
     let insist = edit.as_object_mut().and_then(|members| members.remove("insist"));
     let file = FileEdit::deserialize(edit).map_err(|why| without_sent_text(&why.to_string()));
     let file = keep(problems, file.map_err(|why| InputError::invalid(name, format!("{name}: {why}"))))?;
+    let size = paths::check_size(&file.path).and_then(|()| file.edit.check_steps().map_err(|why| why.to_string()));
+    keep(problems, size.map_err(|why| InputError::invalid(name, format!("{name}: {why}"))))?;
+
     let mut own = Vec::from_iter(paths::check_path(&file.path).err());
     if insist.as_ref().is_some_and(|insist| !insist.is_boolean() || action != Some(Action::Change)) {
         own.push("\"insist\" is true or false, and only for the action \"change\"".to_owned());
@@ -319,7 +329,8 @@ fn check_edit(problems: &mut Vec<InputError>, name: &str, edit: &RawValue, actio
 /// Checks that each file is either written as a whole, and only once, or edited.
 fn check_paths(problems: &mut Vec<InputError>, writes: &Writes) {
     let mut set = paths::PathSet::default();
-    for path in writes.paths() {
+    // A path past its limits has its problem already.
+    for path in writes.paths().into_iter().filter(|path| paths::check_size(path).is_ok()) {
         if set.touches(path) {
             problems.push(InputError::invalid("change", format!("file {path:?} is named twice, or lies under another file of the change")));
         }

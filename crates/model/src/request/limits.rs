@@ -1,10 +1,11 @@
-//! Limits for the content of one request. They apply to the file that is written for it.
+//! Limits for the content of one request, and for the file that is written for it.
 
 use std::io;
 
 use edits::AsWritten;
 
-use super::Request;
+use super::{Change, Request};
+use crate::paths;
 
 /// Most levels of nested lists and objects, in attributes and in the values of edits.
 pub const NESTING_MAX: usize = 32;
@@ -15,6 +16,17 @@ pub const WRITTEN_BYTES_MAX: usize = 1024 * 1024;
 /// The problem of a value with more than [`NESTING_MAX`] levels. `what` is the name of the value.
 pub(super) fn too_deep(what: &str) -> String {
     format!("{what} has more than {NESTING_MAX} nested levels of lists and objects; use fewer levels")
+}
+
+impl Change {
+    /// Checks the sizes on which the work of a round depends. An older release may have stored a change past these limits.
+    pub fn check_sizes(&self) -> Result<(), String> {
+        for file in self.all_edits().chain(self.expects()) {
+            paths::check_size(&file.path)?;
+            file.edit.check_steps().map_err(|why| format!("{}: {why}", file.path))?;
+        }
+        self.all_files().map(|file| file.path.as_str()).chain(self.read_paths()).try_for_each(paths::check_size)
+    }
 }
 
 /// Bytes of [`Request::template_file`], counted without creating the text.
@@ -66,6 +78,19 @@ mod tests {
         let body = |levels| json!({ "subject_id": "a", "target_key": "t", "action": "grant", "change": { "edits": [edit(levels)] } });
         assert!(Request::parse(body(NESTING_MAX - 1).to_string().as_bytes()).is_ok());
         assert!(Request::parse(body(NESTING_MAX + 1).to_string().as_bytes()).unwrap_err()[0].contains("32 nested levels"));
+    }
+
+    #[test]
+    fn steps_and_folders_are_accepted_up_to_their_limits() {
+        let parse = |folders: usize, steps: usize| {
+            let edit = json!({ "path": "a/".repeat(folders) + "a.yaml", "at": vec!["a"; steps], "set": "v1", "create": true });
+            Request::parse(json!({ "action": "change", "change": { "edits": [edit] } }).to_string().as_bytes()).map(drop)
+        };
+        assert_eq!(parse(64, 100), Ok(()));
+        for (folders, steps, said) in [(65, 1, "64 folders"), (100_000, 1, "1024 bytes"), (1, 101, "101 steps, but the limit is 100")] {
+            let problems = parse(folders, steps).unwrap_err();
+            assert!(problems.len() == 1 && problems[0].starts_with("change.edits[0]") && problems[0].ends_with(said), "{problems:?}");
+        }
     }
 
     #[test]

@@ -135,6 +135,7 @@ impl Request {
             if let Some(expects) = expects {
                 change.set_expects(expects).map_err(|why| vec![InputError::invalid("change.expects", why)])?;
             }
+            change.check_sizes().map_err(|why| vec![InputError::invalid("change", why)])?;
             warnings = value_checks::check(change, &insisted.unwrap_or_default(), is_short_form)?;
         }
 

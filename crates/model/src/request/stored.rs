@@ -1,4 +1,14 @@
 //! A change as the tables `operation_content`, `proposal` and `request_path` store it.
+//!
+//! ```text
+//! [{"path": "a", "content": "x"}]                                          only whole files
+//! {"edits": [...], "entries": {"listed": {"role": "admin"}}}               a grant by the places
+//! {"edits": [..., {..., "was": "as it was at the plan"}], "entries": {"listed": {"keep_type": [0]}}}
+//!                                                                          a change of values, with a condition and an option
+//! ```
+//!
+//! Do not change these bytes. The hash of a request is made of them, so a repeated key would no longer find its request. The last release
+//! also reads them while an upgrade runs.
 
 use edits::{Action, Edit};
 use places::Attributes;
@@ -16,21 +26,15 @@ use crate::ids::OperationId;
 use crate::secrets::{InFile, NOT_SHOWN, Origin, shown_entry};
 use crate::state;
 
-/// A change stores these members inside `entries`. Release 0.2.0 refuses an unknown member, but ignores the entries of a change.
+// A change of values has no entries, so `entries` carries these four members of `ValueChange`.
 const WRITTEN_IN: &str = "written_in";
 const LEFT_OUT: &str = "left_out";
-/// 0.4.0 ignores it, and refuses a text in the place of a number or a boolean.
 const KEEP_TYPE: &str = "keep_type";
-/// 0.5.0 ignores it, and writes the text.
 const KEEP_FORM: &str = "keep_form";
-/// The last edits with this `was` are conditions. 0.6.0 applies them, and keeps them when it stores the change again.
-/// Such an edit changes nothing if its result is there, and else rejects the request.
+/// The conditions of a change (`expects`) follow its edits, and have this text as their `was`.
 const AS_PLANNED: &str = "as it was at the plan";
 
-/// The members of all kinds of changes. Each kind reads only its own. Released versions and payload hashes depend on these bytes.
-///
-/// Stored as an array of files if that is enough, else as an object. A version of Muster that does not support edits reads the array, and
-/// refuses the object. Otherwise it would read an edit as the deletion of its file.
+/// The members of all kinds of changes. Each kind reads only its own.
 #[derive(Default, Serialize, Deserialize)]
 // `remote` derives the object as functions of the type. The traits below choose between the array and the object.
 #[serde(remote = "Self", deny_unknown_fields)]
@@ -63,7 +67,7 @@ enum Entries {
 }
 
 impl Stored {
-    /// Whether a version of Muster that does not support edits can read the whole change.
+    /// Whether the array of its files is the whole change.
     fn is_plain(&self) -> bool {
         let is_plain_file = |file: &FileChange| !matches!(file.base, Some(Base::Written(_)));
         let has_only_files = self.edits.is_empty() && self.entries.is_none() && self.implied.is_empty();
@@ -220,7 +224,7 @@ impl<'de> Deserialize<'de> for Request {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PathRow {
     pub path: String,
-    /// The change deletes the file. Releases up to 2a794981 also set it for an edited file.
+    /// The change deletes the file. In old rows it is also true for an edited file.
     pub deletes: bool,
     /// JSON of the places that are edited; `None`: the whole file.
     pub places: Option<String>,

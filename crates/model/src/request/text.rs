@@ -2,42 +2,29 @@
 
 use std::borrow::Cow;
 
-/// Accepts UTF-8, with or without a byte order mark, and UTF-16. The error says what the body seems to be.
+use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE};
+
+/// Decodes UTF-8 or UTF-16, with or without a byte order mark. The error is the encoding that the bytes begin with, and then break.
+pub fn unicode_of(bytes: &[u8]) -> Result<Cow<'_, str>, &'static Encoding> {
+    // JSON and headings begin with an ASCII character, so UTF-16 without a mark has a 0 in its first two bytes.
+    let without_mark = match bytes {
+        [0, 1..=255, ..] => UTF_16BE,
+        [1..=255, 0, ..] => UTF_16LE,
+        _ => UTF_8,
+    };
+    let (text, encoding, has_errors) = without_mark.decode(bytes);
+    if has_errors { Err(encoding) } else { Ok(text) }
+}
+
+/// The error says what the body seems to be.
 pub fn text_of(body: &[u8]) -> Result<Cow<'_, str>, String> {
-    if let Some(order) = utf_16(body) {
-        let read = match order {
-            ByteOrder::BigEndian => u16::from_be_bytes,
-            ByteOrder::LittleEndian => u16::from_le_bytes,
-        };
-        let (units, rest) = body.as_chunks::<2>();
-        let text = char::decode_utf16(units.iter().map(|unit| read(*unit))).collect::<Result<String, _>>();
-        return match text {
-            Ok(text) if rest.is_empty() => Ok(Cow::Owned(text.trim_start_matches(MARK).to_owned())),
-            _ => Err("the body begins as UTF-16, but the rest is not UTF-16; send JSON as UTF-8".into()),
-        };
-    }
-    let text = std::str::from_utf8(body).map_err(|why| {
-        format!("the body is not UTF-8 text from byte {} on; it may be Latin-1 or compressed; send JSON as UTF-8", why.valid_up_to() + 1)
-    })?;
-    Ok(Cow::Borrowed(text.trim_start_matches(MARK)))
-}
-
-const MARK: char = '\u{feff}';
-
-enum ByteOrder {
-    BigEndian,
-    LittleEndian,
-}
-
-/// `None`: the body is not UTF-16. JSON begins with an ASCII character, so without a byte order mark one of the first two bytes is 0.
-fn utf_16(body: &[u8]) -> Option<ByteOrder> {
-    match body {
-        [0xfe, 0xff, ..] => Some(ByteOrder::BigEndian),
-        [0xff, 0xfe, ..] => Some(ByteOrder::LittleEndian),
-        [0, other, ..] if *other != 0 => Some(ByteOrder::BigEndian),
-        [other, 0, ..] if *other != 0 => Some(ByteOrder::LittleEndian),
-        _ => None,
-    }
+    unicode_of(body).map_err(|encoding| {
+        if encoding != UTF_8 {
+            return "the body begins as UTF-16, but the rest is not UTF-16; send JSON as UTF-8".to_owned();
+        }
+        let position = Encoding::utf8_valid_up_to(body) + 1;
+        format!("the body is not UTF-8 text from byte {position} on; it may be Latin-1 or compressed; send JSON as UTF-8")
+    })
 }
 
 /// For a text that is not JSON: the format that it seems to have, and what to send instead. `None`: the format is not known.

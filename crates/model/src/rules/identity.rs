@@ -93,10 +93,11 @@ pub enum Callers {
 }
 
 impl Callers {
-    /// Whether it names a program. `caller:*` names nobody.
-    pub(super) fn is_program(&self) -> bool {
+    /// Whether it names a program. `caller:*` names nobody. Claims name no operator, because `operators` may have let that caller in.
+    pub(super) fn is_program(&self, is_operator: bool) -> bool {
         match self {
-            Self::Token(_) | Self::Claims(_) => true,
+            Self::Token(_) => true,
+            Self::Claims(_) => !is_operator,
             Self::Caller(pattern) => pattern.as_str().chars().any(|c| c != '*'),
             Self::Everyone | Self::Operators | Self::Owners | Self::Person(_) | Self::Group(_) => false,
         }

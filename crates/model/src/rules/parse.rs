@@ -37,6 +37,9 @@ impl Rules {
         };
         // Such keys only hold anchors.
         top.retain(|name, _| !name.starts_with("x-") && !name.starts_with('.'));
+        if let Some(problem) = excess(&top) {
+            return Err(vec![problem]);
+        }
         let unquoted = edits::unquoted(yaml);
         let in_readers = slips::find(&top, &unquoted);
         let mut file = Members::new(top);
@@ -59,11 +62,15 @@ impl Rules {
         problems.extend(slips::evaded_approvals(&rules));
         problems.extend(slips::approvals_evaded_by_target(&rules));
         let rules = Self { readers, rules };
-        if serde_json::to_string(&rules).is_ok_and(|stored| stored.len() > EXPANDED_BYTES_MAX) {
-            problems.push(format!("with their aliases replaced, the rules have more than {EXPANDED_BYTES_MAX} bytes"));
-        }
+        problems.extend(excess(&rules));
         if problems.is_empty() { Ok(rules) } else { Err(problems) }
     }
+}
+
+/// The problem of rules that are too large, as they are written or as they are stored.
+fn excess(rules: &impl serde::Serialize) -> Option<String> {
+    let is_too_large = serde_json::to_string(rules).is_ok_and(|text| text.len() > EXPANDED_BYTES_MAX);
+    is_too_large.then(|| format!("with their aliases replaced, the rules have more than {EXPANDED_BYTES_MAX} bytes"))
 }
 
 /// Whole numbers and booleans become texts.

@@ -37,12 +37,22 @@ impl Pattern {
 
     /// `*` is any part of a name, and `**` any folders. Letter case counts.
     pub fn matches_path(&self, path: &str) -> bool {
-        matches_parts(&self.0.split('/').collect::<Vec<_>>(), &path.split('/').collect::<Vec<_>>())
+        self.may_match(path) && matches_parts(&self.0.split('/').collect::<Vec<_>>(), &path.split('/').collect::<Vec<_>>())
+    }
+
+    /// Most patterns differ from a path before their first star, and this is much quicker to see.
+    fn may_match(&self, path: &str) -> bool {
+        let mut start = self.0.as_bytes();
+        if let Some(star) = self.0.find('*') {
+            // `a/**` also matches `a`.
+            start = &start[..star.saturating_sub(1)];
+        }
+        path.as_bytes().starts_with(start)
     }
 
     /// Whether it matches the file, or a folder above it.
     pub fn covers_path(&self, path: &str) -> bool {
-        self.matches_path(path) || folders_above(path).any(|folder| self.matches_path(folder))
+        self.may_match(path) && (self.matches_path(path) || folders_above(path).any(|folder| self.matches_path(folder)))
     }
 
     /// Whether it can match a file below this folder, which is empty or ends with `/`.
@@ -76,13 +86,24 @@ fn matches(pattern: &str, text: &str) -> bool {
     inside.and_then(|inside| middle.split('*').try_fold(inside, |left, part| Some(left.split_once(part)?.1))).is_some()
 }
 
-fn matches_parts(pattern: &[&str], path: &[&str]) -> bool {
-    match (pattern, path) {
-        (["**"], path) => !path.is_empty(),
-        (["**", rest @ ..], path) => (0..path.len()).any(|skipped| matches_parts(rest, &path[skipped..])),
-        ([first, rest @ ..], [name, below @ ..]) => matches(first, name) && matches_parts(rest, below),
-        (pattern, path) => pattern.is_empty() && path.is_empty(),
+/// After a mismatch, only the last `**` takes one more folder. To try that for each `**` would take exponential time.
+fn matches_parts(mut pattern: &[&str], mut path: &[&str]) -> bool {
+    let mut retry = None;
+    while let [name, below @ ..] = path {
+        (pattern, path) = match pattern {
+            ["**"] => return true,
+            ["**", rest @ ..] => {
+                retry = Some((pattern, below));
+                (rest, path)
+            }
+            [first, rest @ ..] if matches(first, name) => (rest, below),
+            _ => match retry {
+                Some(again) => again,
+                None => return false,
+            },
+        };
     }
+    pattern.is_empty()
 }
 
 #[cfg(test)]
@@ -104,6 +125,12 @@ mod tests {
         ] {
             assert_eq!(Pattern::new(pattern).matches_name(name), is_match, "{pattern} {name}");
         }
+    }
+
+    #[test]
+    fn many_double_stars_need_no_exponential_time() {
+        let pattern = Pattern::new("**/a/".repeat(30) + "b");
+        assert!(pattern.matches_path(&("a/".repeat(60) + "b")) && !pattern.matches_path(&("a/".repeat(60) + "c")));
     }
 
     #[test]

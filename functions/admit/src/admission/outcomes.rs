@@ -31,51 +31,36 @@ impl Accepted {
 }
 
 const KEY_REUSED: &str = "this Idempotency-Key was sent before with another request; nothing was done, send this one with a new key";
+const KEPT: &str = "This is the first answer to this Idempotency-Key; to ask again, use a new key";
 
 /// `notice` says what happens at the end of a grant.
 pub(crate) fn answer_for(outcome: AdmitOutcome, action: Action, notice: Option<&str>) -> Result<Accepted, Problem> {
-    let is_duplicate = matches!(outcome, AdmitOutcome::Overtaken { is_duplicate: true, .. });
+    let is_duplicate = matches!(outcome, AdmitOutcome::Kept { is_duplicate: true, .. });
     let outcome = match outcome {
-        AdmitOutcome::Overtaken { refusal, .. } if is_final(&refusal, action) => *refusal,
+        AdmitOutcome::Kept { refusal, .. } if !asks_to_wait(&refusal, action) => *refusal,
         other => other,
     };
-    let conflict = conflict(&outcome, action);
-    in_words(outcome, action, notice).map_err(|problem| {
-        let problem = if is_duplicate { problem.with("duplicate", true) } else { problem };
+    let conflict = outcome.conflict(action).unwrap_or(Conflict::Refused);
+
+    in_words(outcome, action, notice).map_err(|mut problem| {
+        if is_duplicate {
+            problem.detail = format!("{}. {KEPT}", problem.detail);
+            problem = problem.with("duplicate", true);
+        }
         if problem.kind.status == StatusCode::CONFLICT.as_u16() { problem.with("conflict", json!(conflict)) } else { problem }
     })
 }
 
-/// Whether the refusal does not ask its caller to send the same request again. An overtaken item would wait for that in vain.
-fn is_final(refusal: &AdmitOutcome, action: Action) -> bool {
-    match refusal {
-        AdmitOutcome::BindingHeld { .. } => conflict(refusal, action) == Conflict::AlreadySo,
+/// Whether the refusal asks its caller to send the same request again. An overtaken item would wait for that in vain.
+fn asks_to_wait(refusal: &AdmitOutcome, action: Action) -> bool {
+    let is_mistake = matches!(
+        refusal,
         AdmitOutcome::NotAllowed { .. }
-        | AdmitOutcome::TargetClosed
-        | AdmitOutcome::ExpiresInThePast
-        | AdmitOutcome::PathRefused { .. }
-        | AdmitOutcome::FieldRefused { .. } => true,
-        _ => false,
-    }
-}
-
-/// What the outcome means for its caller, if it is a conflict.
-fn conflict(outcome: &AdmitOutcome, action: Action) -> Conflict {
-    match outcome {
-        AdmitOutcome::BindingHeld { status, .. } => {
-            let is_so = match action {
-                Action::Revoke => status.is_none_or(AccessStatus::is_reappliable),
-                Action::Grant | Action::Change => *status == Some(AccessStatus::Active),
-            };
-            if is_so { Conflict::AlreadySo } else { Conflict::TryLater }
-        }
-        AdmitOutcome::StaleSequence { is_merged: false, .. }
-        | AdmitOutcome::PartlyLate { is_merged: false, .. }
-        | AdmitOutcome::ProposalOpen { .. }
-        | AdmitOutcome::SeatsExhausted { .. }
-        | AdmitOutcome::PlaceHeld { .. } => Conflict::TryLater,
-        _ => Conflict::Refused,
-    }
+            | AdmitOutcome::ExpiresInThePast
+            | AdmitOutcome::PathRefused { .. }
+            | AdmitOutcome::FieldRefused { .. }
+    );
+    !is_mistake && matches!(refusal.conflict(action), None | Some(Conflict::TryLater))
 }
 
 fn in_words(outcome: AdmitOutcome, action: Action, notice: Option<&str>) -> Result<Accepted, Problem> {
@@ -102,9 +87,10 @@ fn in_words(outcome: AdmitOutcome, action: Action, notice: Option<&str>) -> Resu
         AdmitOutcome::KeyReused { operation } => Err(with_facts(problems::KEY_REUSED.because(KEY_REUSED), about_request(&operation))),
         AdmitOutcome::KeyOfProposal { proposal } => Err(with_facts(problems::KEY_REUSED.because(KEY_REUSED), about_proposal(Some(&proposal)))),
         AdmitOutcome::NotAllowed { reason } => Err(problems::NOT_ALLOWED.because(format!("nothing was done, because {reason}"))),
-        AdmitOutcome::Overtaken { .. } => Err(problems::OVERTAKEN.because(
-            "Muster could not accept this item, and has accepted a later item of the same call for the same access; nothing was done for \
-             this one; to ask again, use a new key",
+        AdmitOutcome::KeyOfRefusal => Err(problems::KEY_REUSED.because(KEY_REUSED)),
+        AdmitOutcome::Kept { .. } => Err(problems::OVERTAKEN.because(
+            "Muster could not accept this item, and a later item of the same call has decided about the same access or keys; nothing was \
+             done for this one; if you still want it, use a new key",
         )),
         AdmitOutcome::RulesStale => Err(problems::rules_unconfirmed()),
         AdmitOutcome::ProposalOpen { proposal: Some(proposal) } if action == Action::Change => {
@@ -249,7 +235,7 @@ mod tests {
     #[test]
     fn a_conflict_says_what_its_caller_should_do() {
         let held = |status| AdmitOutcome::BindingHeld { status, operation: None };
-        let overtaken = |refusal| AdmitOutcome::Overtaken { refusal: Box::new(refusal), is_duplicate: false };
+        let overtaken = |refusal| AdmitOutcome::Kept { refusal: Box::new(refusal), is_duplicate: false };
         let stale = |is_merged| AdmitOutcome::StaleSequence { sequence: 2, operation: OperationId::new(), is_merged };
         for (action, outcome, expected) in [
             (Action::Grant, held(Some(AccessStatus::Active)), json!("already_so")),

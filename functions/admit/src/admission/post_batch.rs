@@ -6,14 +6,13 @@ use std::time::Instant;
 use adapters::Request;
 use adapters::problem::Problem;
 use api::admissions::{ItemResult, ItemResults, NewRequests};
-use model::ids::{SubjectId, TargetKey};
+use api::problems::Conflict;
 use model::input_error::InputError;
 use model::request::{self, BATCH_BYTES_MAX, BATCH_ITEMS_MAX, BODY_BYTES_MAX, other_than_json, text_of};
-use model::state::Action;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
-use shared::transactions::admit::{FoldedAccess, Member, MemberAnswer, Terms, access_of, admit_or_rehearse, with_earlier_refusals};
+use shared::transactions::admit::{Member, MemberAnswer, Terms, Topic, admit_or_rehearse, topics_of, with_earlier_refusals};
 
 use crate::AdmitState;
 use crate::admission::bounded::bounded;
@@ -31,22 +30,13 @@ struct Keyed {
     idempotency_key: String,
 }
 
-/// The access of an item. Reading it takes much less memory than parsing the request.
-#[derive(Deserialize)]
-struct NamedAccess {
-    action: String,
-    subject_id: String,
-    target_key: String,
-}
-
 /// Result of one item: the status and the body that `POST /requests` would answer.
 type ItemAnswer = Result<Accepted, Problem>;
 
 /// Bytes of items that are parsed and admitted together, because parsed JSON can take thirty times the memory of its text.
 const PART_BYTES: usize = 1024 * 1024;
 
-const TOO_MANY_REFUSED: &str =
-    "this call repeats the accesses of more than 1 MiB of refused items; nothing was done for this item; send it in a smaller call";
+const TOO_MANY_REFUSED: &str = "this call repeats the accesses or files of more than 1 MiB of refused items; nothing was done for this item; send it in a smaller call";
 
 pub(crate) async fn admit(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {
     let api_request = post_request::api_request_of(request);
@@ -58,7 +48,7 @@ pub(crate) async fn admit(state: &AdmitState, caller: &Caller, request: &Request
     while results.len() < items.len() {
         let start = results.len();
         let part: Vec<usize> = (start..start + part_of(&items[start..])).collect();
-        let positions = with_earlier_refusals(&part, |at| access_in(items[at]), |at| results[at].get("problem").is_some());
+        let positions = with_earlier_refusals(&part, |at| topics_in(items[at]), |at| invites_retry(&results[at]));
         let earlier_bytes: usize = positions.iter().filter(|at| **at < start).map(|at| items[*at].get().len()).sum();
         if earlier_bytes > PART_BYTES {
             let problem = problems::invalid(vec![InputError::general(TOO_MANY_REFUSED)]);
@@ -74,6 +64,11 @@ pub(crate) async fn admit(state: &AdmitState, caller: &Caller, request: &Request
         }
     }
     answer::ok(&ItemResults { results: bounded(results) })
+}
+
+/// The key of any other result is stored already.
+fn invites_retry(result: &Value) -> bool {
+    result.get("problem").is_some_and(|problem| problem.get("conflict").is_none_or(|conflict| *conflict == json!(Conflict::TryLater)))
 }
 
 /// Number of items for the next part; at least one.
@@ -148,7 +143,7 @@ async fn admit_part(
     answers
 }
 
-/// Reads the branch for the requests of unknown accesses or targets, and admits them again.
+/// Reads the branch for the requests whose refusals it may change, and admits them again.
 async fn repeat_after_read(
     state: &AdmitState,
     until: Instant,
@@ -165,11 +160,15 @@ async fn repeat_after_read(
     let unread = unseen_entry::look_for(state, &repeated, until).await;
 
     // The later items for an access get the problem of an earlier one, so that they stay in their order.
-    let mut unread_accesses: BTreeMap<Option<FoldedAccess>, Problem> = BTreeMap::new();
+    let mut unread_accesses: BTreeMap<Vec<Topic>, Problem> = BTreeMap::new();
     let mut read = Vec::new();
     for at in positions {
-        let access = access_of(&members[at].request);
-        let problem = unread.as_ref().map_or_else(|error| Some(problems::store(error)), |unread| unread.problem(&members[at]));
+        let access = topics_of(&members[at].request);
+        let problem = match (&unread, &outcomes[at]) {
+            (Err(error), _) => Some(problems::store(error)),
+            (Ok(unread), Ok(Ok(first))) => unread.problem(&members[at], first),
+            (Ok(_), Ok(Err(_)) | Err(_)) => None,
+        };
         match problem.or_else(|| unread_accesses.get(&access).cloned()) {
             Some(problem) => {
                 outcomes[at] = Err(problem.clone());
@@ -183,7 +182,7 @@ async fn repeat_after_read(
     }
 
     let is_refused = |at: usize| !matches!(&outcomes[at], Ok(Ok(outcome)) if outcome.is_recorded());
-    let read = with_earlier_refusals(&read, |at| access_of(&members[at].request), is_refused);
+    let read = with_earlier_refusals(&read, |at| topics_of(&members[at].request), is_refused);
     let repeated: Vec<Member> = read.iter().map(|at| unseen_entry::member_after_read(members[*at].clone())).collect();
     let again = admit_within(state, until, &repeated, unseen_entry::terms_after_read(state), dry_run).await;
     for (at, outcome) in read.into_iter().zip(again) {
@@ -214,12 +213,13 @@ async fn admit_within(
     }
 }
 
-fn access_in(item: &RawValue) -> Option<FoldedAccess> {
-    let NamedAccess { action, subject_id, target_key } = serde_json::from_str(item.get()).ok()?;
-    if action == Action::Change.name() {
-        return None;
+/// Parses one item at a time, so it needs little memory.
+fn topics_in(item: &RawValue) -> Vec<Topic> {
+    let text = item.get().as_bytes();
+    if text.len() > BODY_BYTES_MAX {
+        return Vec::new();
     }
-    Some((SubjectId::parse(subject_id).ok()?.folded(), TargetKey::parse(target_key).ok()?.folded()))
+    request::Request::parse_item(text).map(|(_, request)| topics_of(&request)).unwrap_or_default()
 }
 
 fn key_in(item: &RawValue) -> Option<String> {

@@ -71,7 +71,7 @@ async fn decide(state: &AdmitState, member: Member) -> Result<AdmitOutcome, Prob
     let Some(member) = again.filter(|member| unseen_entry::may_explain(state, member, &outcome)) else { return Ok(outcome) };
 
     let unread = unseen_entry::look_for(state, std::slice::from_ref(&member), deadline).await.map_err(problems::store)?;
-    if let Some(problem) = unread.problem(&member) {
+    if let Some(problem) = unread.problem(&member, &outcome) {
         return Err(problem);
     }
     let admission = admit_one(&state.store, unseen_entry::member_after_read(member), unseen_entry::terms_after_read(state));

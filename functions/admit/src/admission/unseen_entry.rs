@@ -1,12 +1,13 @@
-//! A revoke may be for an entry that a person has pushed a moment ago, and a grant for a target or an entry that a person has just renamed.
-//! This function cannot ask the forge, so it asks the reader of the branch, and waits for it.
+//! A revoke may be for an entry that a person has pushed a moment ago, and a grant for a target or an entry that a person has just renamed
+//! or removed. This function cannot ask the forge, so it asks the reader of the branch, and waits for it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use adapters::problem::Problem;
+use api::problems::Conflict;
 use model::ids::{OperationId, TargetKey};
-use model::state::{AccessStatus, Action};
+use model::state::Action;
 use shared::StoreError;
 use shared::read::access::access_list::{AccessFilter, accesses};
 use shared::read::access::comparisons::{self, Comparison};
@@ -25,17 +26,18 @@ use crate::AdmitState;
 use crate::web::problems;
 
 const PAUSE: Duration = Duration::from_millis(50);
-/// A grant needs only the read of its branch. So a call with many new targets asks for no more comparisons than this.
+/// A grant needs only the read of its branch. So a call with many new targets asks for no more comparisons than this in each partition.
 const GRANTED_TARGETS_MAX: usize = 10;
 
-/// Whether this request is refused because Muster knows no such access or target.
+/// Whether an unread commit may change this refusal: it says "already so", or Muster knows no such target.
 pub(crate) fn may_explain(state: &AdmitState, member: &Member, outcome: &AdmitOutcome) -> bool {
-    let is_unknown = match (member.request.action, outcome) {
-        (Action::Revoke, AdmitOutcome::BindingHeld { status, .. }) => status.is_none_or(AccessStatus::is_reappliable),
-        (Action::Revoke | Action::Grant, AdmitOutcome::UnknownTarget | AdmitOutcome::PartitionNotConfigured) => true,
-        _ => false,
-    };
-    is_unknown && state.rounds.is_some()
+    let action = member.request.action;
+    let is_unknown = action != Action::Change && matches!(outcome, AdmitOutcome::UnknownTarget | AdmitOutcome::PartitionNotConfigured);
+    (is_unknown || is_already_so(member, outcome)) && state.rounds.is_some()
+}
+
+fn is_already_so(member: &Member, outcome: &AdmitOutcome) -> bool {
+    outcome.conflict(member.request.action) == Some(Conflict::AlreadySo)
 }
 
 /// The member of the second admission. The ids give the order of an access's requests, so its id must follow those of the read.
@@ -57,19 +59,23 @@ pub(crate) struct Unread {
     doubted: BTreeSet<String>,
     /// The folded targets of grants whose files have an edit that the reader has not recorded yet. An entry may have another login.
     edited: BTreeSet<String>,
+    /// The folded targets whose partitions were not read.
+    unchecked: BTreeSet<String>,
     /// Where the accesses of a renamed target are now, by its old folded name.
     renames: BTreeMap<String, String>,
 }
 
 impl Unread {
     /// `None`: the entries of the member's target are recorded. Only an operator gets the names of repositories.
-    pub fn problem(&self, member: &Member) -> Option<Problem> {
+    pub fn problem(&self, member: &Member, first: &AdmitOutcome) -> Option<Problem> {
         if member.request.action == Action::Grant {
             let target = member.request.target.folded();
             let why = if self.doubted.contains(&target) {
                 "this target has no access yet, and Muster is still reading commits that may have renamed another target to it"
             } else if self.edited.contains(&target) {
                 "Muster is still reading a commit that has changed the entries of this target"
+            } else if is_already_so(member, first) && self.unchecked.contains(&target) {
+                "Muster has stored this access, but could not check in time that the repository still has it"
             } else {
                 return None;
             };
@@ -100,9 +106,7 @@ impl Unread {
 
 /// Each target of the members with each partition that may have it: its own, or else each one whose places fit its name.
 async fn searched<'p>(store: &Store, members: &[Member], open: &'p [Partition]) -> Result<Vec<(TargetKey, &'p Partition)>, StoreError> {
-    let (grants, revokes): (Vec<&Member>, Vec<&Member>) = members.iter().partition(|member| member.request.action == Action::Grant);
-    let asking = revokes.into_iter().chain(grants.into_iter().take(GRANTED_TARGETS_MAX));
-    let named = asking.map(|one| ((one.request.subject.clone(), one.request.target.clone()), ())).collect();
+    let named = members.iter().map(|one| ((one.request.subject.clone(), one.request.target.clone()), ())).collect();
     let wanted: BTreeSet<TargetKey> = spellings::as_stored(store, named).await?.into_keys().map(|(_, target)| target).collect();
     let homes = BTreeMap::from_iter(targets::partitions_of(store, &Vec::from_iter(&wanted)).await?);
     let mut all = Vec::new();
@@ -111,6 +115,25 @@ async fn searched<'p>(store: &Store, members: &[Member], open: &'p [Partition]) 
         let may_have =
             |target: &&TargetKey| homes.get(*target).map_or_else(|| places.can_have(target.as_str()), |home| *home == partition.key);
         all.extend(wanted.iter().filter(may_have).map(|target| (target.clone(), partition)));
+    }
+    Ok(all)
+}
+
+/// Those of the [`searched`] targets that get a comparison.
+async fn compared<'p>(store: &Store, members: &[Member], open: &'p [Partition]) -> Result<Vec<(TargetKey, &'p Partition)>, StoreError> {
+    let revokes = members.iter().filter(|member| member.request.action == Action::Revoke);
+    let revoked: BTreeSet<String> = revokes.map(|member| member.request.target.folded()).collect();
+
+    let mut granted = BTreeMap::new();
+    let mut all = Vec::new();
+    for (target, partition) in searched(store, members, open).await? {
+        let count: &mut usize = granted.entry(&partition.key).or_default();
+        if revoked.contains(&target.folded()) {
+            all.push((target, partition));
+        } else if *count < GRANTED_TARGETS_MAX {
+            *count += 1;
+            all.push((target, partition));
+        }
     }
     Ok(all)
 }
@@ -135,7 +158,7 @@ async fn wait_for_reader(state: &AdmitState, members: &[Member], deadline: Insta
     let mut open = partitions(store).await?;
     open.retain(|one| one.closed_at.is_none());
     let id = OperationId::new();
-    let mut awaited = searched(store, members, &open).await?;
+    let mut awaited = compared(store, members, &open).await?;
     let comparisons: Vec<_> = awaited.iter().map(|(target, one)| Comparison::of(id.clone(), one.key.clone(), target.clone())).collect();
     store.run(&NoteComparison::Due { comparisons: comparisons.clone(), delay_s: 0 }).await?;
     let is_reachable = !is_forge_away(store).await?;
@@ -158,7 +181,7 @@ async fn wait_for_reader(state: &AdmitState, members: &[Member], deadline: Insta
             left = due.len();
             let due: BTreeSet<_> = due.into_iter().map(|(partition, target)| (partition, target.folded())).collect();
             // If one partition has found the target, the others do not matter any more.
-            awaited = searched(store, members, &open).await?;
+            awaited = compared(store, members, &open).await?;
             awaited.retain(|(target, one)| due.contains(&(one.key.clone(), target.folded())));
         }
         if awaited.is_empty() || !is_reachable || !has_time() || is_forge_away(store).await? {
@@ -180,6 +203,11 @@ async fn wait_for_reader(state: &AdmitState, members: &[Member], deadline: Insta
     }
     unread.edited = granted_in_unread_files(store, members, &open).await?;
 
+    for (target, partition) in searched(store, members, &open).await? {
+        if awaited.iter().any(|(_, other)| other.key == partition.key) {
+            unread.unchecked.insert(target.folded());
+        }
+    }
     for (target, partition) in awaited {
         unread.partitions.entry(target.folded()).or_default().push(partition.clone());
     }

@@ -24,7 +24,7 @@ use crate::web::problems;
 /// If another request holds the access, the caller gets its id only if it is its requester, its subject or an operator.
 pub(crate) async fn holder(state: &AdmitState, caller: &Caller, mut outcome: AdmitOutcome) -> Result<AdmitOutcome, Problem> {
     let refusal = match &mut outcome {
-        AdmitOutcome::Overtaken { refusal, .. } => &mut **refusal,
+        AdmitOutcome::Kept { refusal, .. } => &mut **refusal,
         other => other,
     };
     if let AdmitOutcome::BindingHeld { operation, .. } = refusal

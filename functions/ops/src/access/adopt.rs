@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
 use api::ops::branch::{AccessName, AdoptState, Adopted};
+use api::ops::orders;
 use api::ops::partitions::LostEnd;
 use model::ids::{OperationId, TargetKey};
 use model::state::HandChange;
@@ -22,7 +23,7 @@ use crate::access::adoption::Adoption;
 use crate::access::branch::{self, Branch, Cursor, Scope, Targets, Wanted};
 use crate::access::differing::{self, record_gone};
 use crate::answer::{Answered, OpsAnswer, Shown};
-use crate::fields::Fields;
+use crate::event::Event;
 
 /// Accesses that a dry run lists.
 const SHOWN_MAX: usize = 100;
@@ -48,16 +49,13 @@ struct Done {
     unreadable: Shown,
 }
 
-pub async fn adopt(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answered {
-    if fields.flag("only_values") == Some(true) {
-        return Box::pin(crate::values::adopt_values::adopt(relay, fields, stop_at)).await;
+pub async fn adopt(relay: &Relay, mut event: Event, stop_at: Instant) -> Answered {
+    if event.chooses("only_values") {
+        return Box::pin(crate::values::adopt_values::adopt(relay, event, stop_at)).await;
     }
-    let command = fields.command("adopt");
-    let wanted = Wanted::taken(&mut fields);
-    let from = branch::after::<Position>(&mut fields);
-    let end_at_most = usize::try_from(fields.number("end_at_most").unwrap_or_default()).unwrap_or(usize::MAX);
-    let taken_back = fields.texts("take_back").unwrap_or_default();
-    let (command, wanted) = fields.checked(command.zip(wanted))?;
+    let (command, orders::Adopt { partition, target_key, end_at_most, take_back: taken_back, after }) = event.signed()?;
+    let wanted = Wanted::of(partition, target_key)?;
+    let from: Position = branch::after(after.as_deref())?;
     let scope = wanted.scope(relay).await?;
     let followed = scope.follow_first(relay, &from.branch, &command).await?;
     let mut reader = scope.full_reader(relay, from.branch, stop_at).await?;

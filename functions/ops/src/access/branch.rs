@@ -22,7 +22,7 @@ use shared::read::targets::{all_of, target};
 use shared::transactions::command::Command;
 
 use crate::answer::{Answered, Halt, OpsAnswer};
-use crate::fields::Fields;
+use crate::event::{valid, wrong};
 
 /// Most reads of a branch that changes while it is read.
 const READS_MAX: u32 = 3;
@@ -90,16 +90,11 @@ pub struct Branch {
 }
 
 impl Wanted {
-    pub fn taken(fields: &mut Fields) -> Option<Self> {
-        let partition = fields.id("partition", PartitionKey::parse);
-        let target = fields.id("target_key", TargetKey::parse);
+    pub fn of(partition: Option<String>, target: Option<String>) -> Answered<Self> {
         match (partition, target) {
-            (Some(partition), None) => Some(Self::Partition(partition)),
-            (None, Some(target)) => Some(Self::Target(target)),
-            _ => {
-                fields.wrong("target_key", "give either partition or target_key");
-                None
-            }
+            (Some(partition), None) => valid("partition", PartitionKey::parse(partition)).map(Self::Partition),
+            (None, Some(target)) => valid("target_key", TargetKey::parse(target)).map(Self::Target),
+            _ => Err(wrong("target_key", "give either partition or target_key")),
         }
     }
 
@@ -190,10 +185,9 @@ impl Scope {
 }
 
 /// Reads `after`, which an earlier answer gave as `next`.
-pub fn after<T: serde::de::DeserializeOwned + Default>(fields: &mut Fields) -> T {
-    let read = fields.text("after").map(|text| serde_json::from_str(&text));
-    read.and_then(|read| read.map_err(|_| fields.wrong("after", "after is not the value that an earlier answer gave as next")).ok())
-        .unwrap_or_default()
+pub fn after<T: serde::de::DeserializeOwned + Default>(after: Option<&str>) -> Answered<T> {
+    let Some(text) = after else { return Ok(T::default()) };
+    serde_json::from_str(text).map_err(|_| wrong("after", "after is not the value that an earlier answer gave as next"))
 }
 
 /// The value of `next`.

@@ -83,6 +83,7 @@ pub async fn of_settings(
         settings: settings.clone(),
         pause: None,
         outage: None,
+        smaller_batches: None,
         closed_at: None,
         created_at: String::new(),
         updated_at: String::new(),

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Instant;
 
 use api::ops::branch::{AccessName, Counted, DifferingAccess, DriftAnswer, DriftView};
+use api::ops::orders;
 use pipeline::relay::{EffectError, Relay};
 use shared::StoreError;
 use shared::read::partitions::{Partition, partitions};
@@ -12,7 +13,7 @@ use crate::access::branch::{self, Branch, Cursor, Scope, Wanted};
 use crate::access::clashes::{self, Owners};
 use crate::access::differing::{described, is_removed, is_without_access, name, unconfirmed};
 use crate::answer::{Answered, OpsAnswer, Shown};
-use crate::fields::Fields;
+use crate::event::Event;
 
 /// Accesses of one kind that an answer lists.
 const SHOWN_MAX: usize = 500;
@@ -31,10 +32,10 @@ fn add_unrecorded(counted: &mut Counted<AccessName>, branch: &Branch) {
     branch.findings.iter().filter(|one| is_without_access(one)).for_each(|one| add(counted, name(one)));
 }
 
-pub async fn drift(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answered {
-    let wanted = Wanted::taken(&mut fields);
-    let cursor = branch::after(&mut fields);
-    let scope = fields.checked(wanted)?.scope(relay).await?;
+pub async fn drift(relay: &Relay, event: Event, stop_at: Instant) -> Answered {
+    let order: orders::Drift = event.read()?;
+    let cursor = branch::after(order.after.as_deref())?;
+    let scope = Wanted::of(order.partition, order.target_key)?.scope(relay).await?;
     let mut reader = scope.full_reader(relay, cursor, stop_at).await?;
     let mut differing = Counted::default();
     let mut without_access = Counted::default();

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Instant;
 
+use api::ops::orders;
 use api::ops::persons::{ForgottenRows, Pseudonym};
 use api::ops::texts;
 use model::decide::operate::forgotten::Forgotten;
@@ -25,7 +26,7 @@ use shared::transactions::command::{Change, Command, CommandOutcome};
 
 use crate::access::names::typed::Person;
 use crate::answer::{Answered, Halt, OpsAnswer};
-use crate::fields::Fields;
+use crate::event::{Event, valid, wrong};
 use crate::settings::rules;
 
 /// Requests that an answer lists.
@@ -57,28 +58,26 @@ impl std::fmt::Display for Position {
     }
 }
 
-pub async fn forget(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answered {
-    let command = fields.command("forget");
-    let subject = fields.needed_id("subject_id", SubjectId::parse);
-    let from = fields.parsed("after", |text| Position::parse(text).ok_or("after must be the `next` of an earlier answer of forget"));
-    let store = &relay.store;
-    let names = match &subject {
-        Some(subject) => names_of(store, subject).await?,
-        None => Vec::new(),
-    };
-    if let Some(command) = &command {
-        let persons: Vec<Forgotten> = names.iter().map(|name| Forgotten::new(name, "-", &[], &[])).collect();
-        if persons.iter().any(|person| person.text(&command.reason).is_some()) {
-            fields.wrong(
-                "reason",
-                "reason contains the person's name, and it stays in the audit; give a reason without the name, such as a ticket number",
-            );
-        }
-        if persons.iter().any(|person| person.id(command.actor.as_str()).is_some()) {
-            fields.wrong("actor", "actor is the person to forget, and stays in the audit; another operator must order it");
-        }
+fn refuse_name_in_audit(names: &[SubjectId], command: &Command) -> Answered<()> {
+    let persons: Vec<Forgotten> = names.iter().map(|name| Forgotten::new(name, "-", &[], &[])).collect();
+    if persons.iter().any(|person| person.text(&command.reason).is_some()) {
+        let why = "reason contains the person's name, and it stays in the audit; give a reason without the name, such as a ticket number";
+        return Err(wrong("reason", why));
     }
-    let (command, subject) = fields.checked(command.zip(subject))?;
+    if persons.iter().any(|person| person.id(command.actor.as_str()).is_some()) {
+        return Err(wrong("actor", "actor is the person to forget, and stays in the audit; another operator must order it"));
+    }
+    Ok(())
+}
+
+pub async fn forget(relay: &Relay, event: Event, stop_at: Instant) -> Answered {
+    let (command, order) = event.signed::<orders::Forget>()?;
+    let subject = valid("subject_id", SubjectId::parse(order.subject_id))?;
+    let from = order.after.map(|text| Position::parse(&text).ok_or("after must be the `next` of an earlier answer of forget"));
+    let from = valid("after", from.transpose())?;
+    let store = &relay.store;
+    let names = names_of(store, &subject).await?;
+    refuse_name_in_audit(&names, &command)?;
     // The links end with the person, so nothing would lead to this name afterwards.
     if from.is_none()
         && names.len() > 1

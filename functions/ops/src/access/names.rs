@@ -3,6 +3,7 @@
 mod doubt;
 pub mod typed;
 
+use api::ops::orders;
 use api::ops::persons::{CONFIRM_ONE_PERSON, Linked};
 use model::decide::access::typed_name::meant;
 use model::ids::SubjectId;
@@ -17,25 +18,17 @@ use shared::transactions::access::names::{LinkNames, LinkSource, UnlinkName};
 use shared::transactions::command::{Command, CommandOutcome};
 
 use crate::answer::{Answered, Halt, OpsAnswer};
-use crate::fields::Fields;
+use crate::event::{Event, valid, wrong};
 use crate::settings::rules;
 
-pub async fn link(relay: &Relay, mut fields: Fields) -> Answered {
-    let command = fields.command("link");
-    let person = fields.needed_id("subject_id", SubjectId::parse);
-    let texts = fields.texts("other_names").unwrap_or_default();
-    let is_one_person = fields.flag("is_one_person").unwrap_or(false);
-    if texts.is_empty() {
-        fields.wrong("other_names", "other_names must list at least one name");
+pub async fn link(relay: &Relay, event: Event) -> Answered {
+    let (command, orders::Link { subject_id, other_names, is_one_person }) = event.signed()?;
+    let person = valid("subject_id", SubjectId::parse(subject_id))?;
+    if other_names.is_empty() {
+        return Err(wrong("other_names", "other_names must list at least one name"));
     }
-    let mut others = Vec::new();
-    for text in texts {
-        match SubjectId::parse(text) {
-            Ok(name) => others.push(name),
-            Err(why) => fields.all_wrong([InputError::invalid("other_names", why.to_string()).called(why.what)]),
-        }
-    }
-    let (command, person) = fields.checked(command.zip(person))?;
+    let others: Result<Vec<SubjectId>, _> = other_names.into_iter().map(SubjectId::parse).collect();
+    let others = others.map_err(|why| InputError::invalid("other_names", why.to_string()).called(why.what))?;
     let store = &relay.store;
     let mut names = Vec::new();
     // After the link, Muster knows each of these names.
@@ -83,10 +76,9 @@ async fn is_known(relay: &Relay, name: &SubjectId) -> Answered<bool> {
         || !rules::naming(store, name).await?.is_empty())
 }
 
-pub async fn unlink(relay: &Relay, mut fields: Fields) -> Answered {
-    let command = fields.command("unlink");
-    let name = fields.needed_id("subject_id", SubjectId::parse);
-    let (command, name) = fields.checked(command.zip(name))?;
+pub async fn unlink(relay: &Relay, event: Event) -> Answered {
+    let (command, order) = event.signed::<orders::Unlink>()?;
+    let name = valid("subject_id", SubjectId::parse(order.subject_id))?;
     let mut forms = typed::to_unlink(&relay.store, name.clone()).await?.into_iter();
     let first = UnlinkName { name: forms.next().unwrap_or(name), command };
     let outcome = relay.store.run(&first).await?;

@@ -12,6 +12,7 @@ use std::collections::BTreeSet;
 use std::time::Instant;
 
 use api::ops::obstacles::{Obstacles, Unlisted};
+use api::ops::orders;
 use api::ops::persons::{Entry, OffboardState, Offboarded, ProbableEntry, Revoke};
 use api::ops::texts;
 use model::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
@@ -33,7 +34,7 @@ use crate::access::clashes::Owners;
 use crate::access::names::typed::Person;
 use crate::access::persons::lock_out;
 use crate::answer::{Answered, Halt, OpsAnswer, Shown};
-use crate::fields::Fields;
+use crate::event::{Event, valid};
 use crate::settings::rules;
 use entries::read_branch;
 use revokes::{revoke_all, revoke_recorded};
@@ -101,12 +102,11 @@ impl UnreadableFiles {
     }
 }
 
-pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answered {
-    let command = fields.command("offboard");
-    let subject = fields.needed_id("subject_id", SubjectId::parse);
-    let other_persons: BTreeSet<String> = fields.texts("other_persons").iter().flatten().map(|name| edits::folded(name)).collect();
-    let from = branch::after::<Position>(&mut fields);
-    let (command, subject) = fields.checked(command.zip(subject))?;
+pub async fn offboard(relay: &Relay, event: Event, stop_at: Instant) -> Answered {
+    let (command, order) = event.signed::<orders::Offboard>()?;
+    let subject = valid("subject_id", SubjectId::parse(order.subject_id))?;
+    let other_persons: BTreeSet<String> = order.other_persons.iter().map(|name| edits::folded(name)).collect();
+    let from: Position = branch::after(order.after.as_deref())?;
     if !from.partition.is_empty() {
         refuse_during_limit(relay, &from).await?;
     }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use api::ops::orders;
 use api::ops::persons::Lockout;
 use model::ids::{Principal, SubjectId};
 use pipeline::relay::Relay;
@@ -14,7 +15,7 @@ use shared::transactions::command::{Command, CommandOutcome};
 
 use crate::access::names::typed::Person;
 use crate::answer::{Answered, Halt, OpsAnswer};
-use crate::fields::Fields;
+use crate::event::{Event, valid, wrong};
 
 const OWN_LOCKOUT: &str = "the actor is this person, or is locked out; another operator must order it";
 
@@ -44,10 +45,9 @@ pub async fn lock_out(relay: &Relay, person: &Person, order: &Command) -> Answer
 }
 
 /// Lifts the lock-outs that `offboard` sets for the same name.
-pub async fn unlock(relay: &Relay, mut fields: Fields) -> Answered {
-    let command = fields.command("unlock");
-    let typed = fields.needed_id("subject_id", SubjectId::parse);
-    let (command, typed) = fields.checked(command.zip(typed))?;
+pub async fn unlock(relay: &Relay, event: Event) -> Answered {
+    let (command, order) = event.signed::<orders::Unlock>()?;
+    let typed = valid("subject_id", SubjectId::parse(order.subject_id))?;
     let others = Person::read(&relay.store, &typed, &BTreeSet::new()).await?.subjects.split_off(1);
     let mut outcome = relay.store.run(&SetLockout { person: typed, is_locked: false, command: command.clone() }).await?;
     for person in others {
@@ -59,15 +59,13 @@ pub async fn unlock(relay: &Relay, mut fields: Fields) -> Answered {
     Ok(OpsAnswer::from_outcome(outcome, |_| OpsAnswer::refused(OWN_LOCKOUT, Value::Null)))
 }
 
-pub async fn bind(relay: &Relay, mut fields: Fields) -> Answered {
-    let command = fields.command("bind");
-    let person = fields.needed_id("subject_id", SubjectId::parse);
-    let issuer = fields.text("issuer").filter(|issuer| issuer.contains("://"));
-    let sub = fields.needed_id("sub", Principal::parse);
-    if issuer.is_none() {
-        fields.wrong("issuer", "issuer must be the address in the claim iss");
+pub async fn bind(relay: &Relay, event: Event) -> Answered {
+    let (command, orders::Bind { subject_id, issuer, sub }) = event.signed()?;
+    let person = valid("subject_id", SubjectId::parse(subject_id))?;
+    let sub = valid("sub", Principal::parse(sub))?;
+    if !issuer.contains("://") {
+        return Err(wrong("issuer", "issuer must be the address in the claim iss"));
     }
-    let ((command, person), (issuer, sub)) = fields.checked(command.zip(person).zip(issuer.zip(sub)))?;
     let outcome = relay.store.run(&Bind { person, account: Account::new(&issuer, sub), replaces: true, command }).await?;
     let locked_out = "this person, or the present person of this account, is locked out; run `muster unlock` first";
     Ok(OpsAnswer::from_outcome(outcome, |_| OpsAnswer::refused(locked_out, Value::Null)))

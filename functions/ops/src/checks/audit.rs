@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use api::ops::checks::{AuditReport, AuditedForge, Breach};
+use api::ops::orders;
 use api::ops::texts;
 use api::{AUDIT_REASON, PauseCause};
 use model::forge_words::ForgeWords;
@@ -28,7 +29,7 @@ use shared::transactions::operate::pause::{Pause, Rounds, with_earlier};
 use shared::transactions::operate::record_command::RecordCommand;
 
 use crate::answer::{Answered, OpsAnswer};
-use crate::fields::Fields;
+use crate::event::{self, Event, valid, wrong};
 
 /// Time between the two looks: a transaction that was in flight has ended by then.
 const SECOND_LOOK_AFTER: Duration = Duration::from_secs(1);
@@ -53,16 +54,14 @@ enum Extent {
 /// Ids of breaches by the position of their invariant; invariants of the forge come after those of the database.
 pub type Breaches = BTreeMap<usize, BTreeSet<String>>;
 
-pub async fn audit(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answered {
-    let command = fields.command("audit");
-    let before = fields.batch_named("before_batch");
-    let has_cursor = fields.has("after");
-    let cursor = fields.parsed("after", |text| Cursor::parse(text).ok_or("after must be the `next` of an earlier audit's answer"));
-    let newest = fields.flag("newest").unwrap_or(false);
-    if newest && has_cursor {
-        fields.wrong("newest", "newest and after cannot be used together; give one of them");
+pub async fn audit(relay: &Relay, event: Event, stop_at: Instant) -> Answered {
+    let (command, orders::Audit { newest, after, before_batch }) = event.signed()?;
+    let before = before_batch.map(|id| event::batch("before_batch", &id)).transpose()?;
+    if newest && after.is_some() {
+        return Err(wrong("newest", "newest and after cannot be used together; give one of them"));
     }
-    let command = fields.checked(command)?;
+    let cursor = after.map(|text| Cursor::parse(&text).ok_or("after must be the `next` of an earlier audit's answer"));
+    let cursor = valid("after", cursor.transpose())?;
     if !command.dry_run {
         pipeline::branch::follow_all(&relay.until(forge_until(stop_at))).await;
     }

@@ -18,6 +18,7 @@ use std::time::{Duration, Instant};
 use adapters::config::{OpsConfig, Provider};
 use api::FailedPipelines;
 use api::ops::checks::{Check, DoctorAnswer, Findings};
+use api::ops::orders;
 use model::ids::branch_prefix;
 use model::settings::apply_checks::unreliable;
 use pipeline::forge::{Forge, ForgeError, ProjectRef};
@@ -33,7 +34,7 @@ use shared::read::spellings::being_forgotten;
 
 use crate::answer::{Answered, OpsAnswer};
 use crate::checks::stalls;
-use crate::fields::Fields;
+use crate::event::Event;
 use crate::settings::split::DOES_NOT_PAY;
 
 /// Time for one partition's preflight: a hanging forge must not hide the other answers.
@@ -80,14 +81,9 @@ impl Deployment {
     }
 }
 
-pub async fn examine(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answered {
-    let has_sign_in = fields.flag("sign_in").unwrap_or(false);
-    let notifies = fields.flag("notifies").unwrap_or(true);
-    let accepts_anyone = fields.flag("accepts_anyone").unwrap_or(false);
-    let gitea_groups = fields.texts("gitea_groups");
-    let callers_mistakes = fields.text("callers_mistakes");
-    let free_disk_mb = fields.number("free_disk_mb");
-    fields.check()?;
+pub async fn examine(relay: &Relay, event: Event, stop_at: Instant) -> Answered {
+    let orders::Doctor { sign_in: has_sign_in, notifies, accepts_anyone, gitea_groups, callers_mistakes, free_disk_mb } = event.read()?;
+    let notifies = notifies.unwrap_or(true);
     let mut checks = doctor::examine(&relay.store).await?;
     checks.extend(doctor::disk::examine(&relay.store, free_disk_mb));
     checks.extend(queues(relay).await);

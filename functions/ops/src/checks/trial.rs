@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 
 use api::ops::Refusal;
 use api::ops::checks::{Check, Findings, TrialPart, TrialState};
+use api::ops::orders;
 use model::ids::PartitionKey;
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
@@ -19,7 +20,7 @@ use shared::transactions::command::{Change, CommandOutcome, Concerns};
 use shared::transactions::operate::record_command::RecordCommand;
 
 use crate::answer::{Answered, Halt, OpsAnswer};
-use crate::fields::Fields;
+use crate::event::{Event, valid, wrong};
 use part::{CLOSE, Half, MERGE, Merging, Part, Stage};
 use scratch::{RateLimit, SCRATCH_ROOT, Stop, Trial};
 
@@ -32,15 +33,12 @@ const MERGE_CALLS_MAX: u8 = 3;
 /// How often a half begins again after a rate limit. Each time can leave a closed merge request.
 const RESTARTS_MAX: u8 = 3;
 
-pub async fn run(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answered {
-    let command = fields.command("trial");
-    let key = fields.needed_id("partition", PartitionKey::parse);
-    let part = fields.text("part").unwrap_or_else(|| CLOSE.to_owned());
-    let wanted = Part::parse(&part);
-    if wanted.is_none() {
-        fields.wrong("part", format!("part can only be {CLOSE:?}, {MERGE:?} or the member next of the last answer"));
-    }
-    let ((command, key), wanted) = fields.checked(command.zip(key).zip(wanted))?;
+pub async fn run(relay: &Relay, event: Event, stop_at: Instant) -> Answered {
+    let (command, order) = event.signed::<orders::Trial>()?;
+    let key = valid("partition", PartitionKey::parse(order.partition))?;
+    let part = order.part.unwrap_or_else(|| CLOSE.to_owned());
+    let wanted = Part::parse(&part)
+        .ok_or_else(|| wrong("part", format!("part can only be {CLOSE:?}, {MERGE:?} or the member next of the last answer")))?;
     let found = partition(&relay.store, &key)
         .await?
         .ok_or_else(|| Halt::refused(format!("there is no partition {key}; create it with `muster partition set`")))?;

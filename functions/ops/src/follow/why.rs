@@ -20,7 +20,7 @@ use shared::read::claim::plan::asked;
 use shared::transactions::operate::commanded::Subject;
 
 use crate::answer::{Answered, Halt, OpsAnswer};
-use crate::fields::Fields;
+use crate::event::Event;
 use crate::operate::batches::cures;
 
 /// Time for one call to the forge.
@@ -90,9 +90,8 @@ async fn add_cures(relay: &Relay, why: &mut Why) -> Result<(), StoreError> {
     Ok(())
 }
 
-pub async fn why(relay: &Relay, mut fields: Fields) -> Answered {
-    let subject = fields.subject("why");
-    let (mut why, batch) = match fields.checked(subject)? {
+pub async fn why(relay: &Relay, event: Event) -> Answered {
+    let (mut why, batch) = match event.subject("why")? {
         Subject::Batch(batch) => {
             let why = batch::why(relay, batch).await?.ok_or_else(|| Halt::refused(format!("there is no batch {batch}")))?;
             (why, Some(batch))

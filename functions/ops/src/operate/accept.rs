@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use api::ops::batches::BatchState;
+use api::ops::orders;
 use model::decide::settle::settlement::OnTarget;
 use pipeline::relay::{Relay, signature};
 use pipeline::settlement::{Held, held_now, look};
@@ -11,8 +12,8 @@ use shared::read::settle::batch;
 use shared::transactions::settle::succeed::{Missing, Succeed};
 
 use crate::answer::{Answered, OpsAnswer};
-use crate::fields::Fields;
-use crate::operate::batches::{batch_command, drive, has_code, run, snapshot, unknown_batch};
+use crate::event::{self, Event};
+use crate::operate::batches::{drive, has_code, run, snapshot, unknown_batch};
 
 /// Time for all calls to the forge together.
 const FORGE_LIMIT: Duration = Duration::from_secs(20);
@@ -20,8 +21,9 @@ const FORGE_LIMIT: Duration = Duration::from_secs(20);
 /// Code of a batch whose members an operator accepted as they are on the branch.
 const ACCEPTED: &str = "accepted";
 
-pub async fn accept(relay: &Relay, fields: Fields, stop_at: Instant) -> Answered {
-    let (command, batch) = batch_command(fields, "accept")?;
+pub async fn accept(relay: &Relay, event: Event, stop_at: Instant) -> Answered {
+    let (command, order) = event.signed::<orders::Accept>()?;
+    let batch = event::batch("batch_id", &order.batch_id)?;
     let state = snapshot(relay, batch).await?;
     let Some(stored) = batch::find(&relay.store, batch).await? else {
         return Ok(OpsAnswer::refused(unknown_batch(batch), state));

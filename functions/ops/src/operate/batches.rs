@@ -6,6 +6,7 @@ pub(crate) mod cures;
 use std::time::Instant;
 
 use api::ops::batches::{BatchState, Settlement};
+use api::ops::orders;
 use model::decide::settle::job_output::Findings;
 use model::decide::settle::settlement::is_after_merge;
 use model::ids::BatchId;
@@ -24,7 +25,7 @@ use shared::transactions::settle::unblock::Unblock;
 use shared::{Guarded, StoreError};
 
 use crate::answer::{Answered, OpsAnswer};
-use crate::fields::Fields;
+use crate::event::{self, Event};
 
 /// How an operator ends a batch, and the result for its members.
 #[derive(Debug, Clone, Copy)]
@@ -35,9 +36,9 @@ pub struct Ending {
 }
 
 /// Its members are rejected.
-pub const ABORT: Ending = Ending { action: "abort", cause: FailCause::Rejected, code: "aborted" };
+const ABORT: Ending = Ending { action: "abort", cause: FailCause::Rejected, code: "aborted" };
 /// Its members wait again.
-pub const REQUEUE: Ending = Ending { action: "requeue", cause: FailCause::Infrastructure, code: "requeued" };
+const REQUEUE: Ending = Ending { action: "requeue", cause: FailCause::Infrastructure, code: "requeued" };
 
 impl Ending {
     fn message(self, command: &Command) -> String {
@@ -45,13 +46,20 @@ impl Ending {
     }
 }
 
-/// Field of `abort` and `requeue` for a batch about which forge and Git disagree or do not answer: the operator has
-/// checked that the batch's change is not merged.
-const NOT_MERGED: &str = "confirm_not_merged";
+pub async fn abort(relay: &Relay, event: Event, stop_at: Instant) -> Answered {
+    let (command, order) = event.signed::<orders::Abort>()?;
+    let batch = event::batch("batch_id", &order.batch_id)?;
+    end(relay, command, batch, ABORT, order.confirm_not_merged, stop_at).await
+}
 
-pub async fn end(relay: &Relay, mut fields: Fields, ending: Ending, stop_at: Instant) -> Answered {
-    let is_confirmed = fields.flag(NOT_MERGED).unwrap_or(false);
-    let (command, batch) = batch_command(fields, ending.action)?;
+pub async fn requeue(relay: &Relay, event: Event, stop_at: Instant) -> Answered {
+    let (command, order) = event.signed::<orders::Requeue>()?;
+    let batch = event::batch("batch_id", &order.batch_id)?;
+    end(relay, command, batch, REQUEUE, order.confirm_not_merged, stop_at).await
+}
+
+/// `is_confirmed` is for a batch about which forge and Git disagree or do not answer: the operator has checked that it is not merged.
+async fn end(relay: &Relay, command: Command, batch: BatchId, ending: Ending, is_confirmed: bool, stop_at: Instant) -> Answered {
     if is_confirmed && let Some(answer) = confirmed::end(relay, batch, &command, ending, stop_at).await? {
         return Ok(answer);
     }
@@ -103,19 +111,15 @@ fn unfinished(error: &StoreError) -> Settlement {
     Settlement { settlement: Some(format!("the sweep finishes this, because it could not be finished now: {error}")) }
 }
 
-pub async fn unblock(relay: &Relay, fields: Fields, stop_at: Instant) -> Answered {
-    let (command, batch) = batch_command(fields, "unblock")?;
+pub async fn unblock(relay: &Relay, event: Event, stop_at: Instant) -> Answered {
+    let (command, order) = event.signed::<orders::Unblock>()?;
+    let batch = event::batch("batch_id", &order.batch_id)?;
     let is_running = |row: &Value| {
         let now = BatchState::of(row);
         now.status == BatchStatus::Running.name() && now.fail_code.is_none()
     };
     let answer = run(relay, Unblock { batch }, batch, command, is_running).await?;
     Ok(drive(relay, batch, answer, stop_at).await)
-}
-
-pub(crate) fn batch_command(mut fields: Fields, action: &'static str) -> Answered<(Command, BatchId)> {
-    let needed = fields.command(action).zip(fields.needed_batch());
-    fields.checked(needed)
 }
 
 /// Runs the transaction. If it is refused, `is_so_already` says whether the batch's row is already as ordered.

@@ -1,5 +1,6 @@
 //! Runs an operator's order for one request, such as `withdraw`.
 
+use api::ops::orders;
 use model::ids::{OperationId, PartitionKey};
 use model::state::OperationStatus;
 use pipeline::relay::Relay;
@@ -13,12 +14,11 @@ use shared::transactions::operate::commanded::{Commanded, Subject};
 use shared::{Guarded, StoreError};
 
 use crate::answer::{Answered, OpsAnswer};
-use crate::fields::Fields;
+use crate::event::{Event, valid};
 
-pub async fn withdraw(relay: &Relay, mut fields: Fields) -> Answered {
-    let command = fields.command("withdraw");
-    let operation = fields.needed_id("operation_id", OperationId::parse);
-    let (command, operation) = fields.checked(command.zip(operation))?;
+pub async fn withdraw(relay: &Relay, event: Event) -> Answered {
+    let (command, order) = event.signed::<orders::Withdraw>()?;
+    let operation = valid("operation_id", OperationId::parse(order.operation_id))?;
     let transaction = Withdraw { operation: operation.clone(), actor: command.actor.clone(), ending: WaitingEnd::Withdrawn };
     let answer = run(relay, transaction, &operation, command, |refusal, now| explain(refusal, &operation, now)).await?;
     // The round makes the batch again, or sends again a value that the request has replaced. If this start is lost, the schedule starts

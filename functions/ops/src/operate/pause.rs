@@ -1,5 +1,6 @@
 //! Actions that stop and continue rounds: pause, resume.
 
+use api::ops::orders;
 use api::ops::partitions::{PartitionView, PauseView};
 use api::ops::rounds::{PausedAll, Pauses, Resumed, ResumedAll, StillRunning};
 use api::ops::{Changed, NoMore, Outcome, texts};
@@ -16,42 +17,50 @@ use shared::transactions::operate::pause::{Pause, Rounds};
 
 use crate::answer::{Answered, OpsAnswer};
 use crate::checks::audit::rewritten;
-use crate::fields::Fields;
+use crate::event::{Event, valid, wrong};
 
 const STRICTER_STAYS: &str = "the partitions in `stricter` keep an earlier pause, which lasts longer or also stops revokes; to replace an \
                               operator's pause, send `partition` instead of `all`";
 
-pub async fn pause(relay: &Relay, mut fields: Fields) -> Answered {
-    let command = fields.command("pause");
-    let until = fields.parsed("until", |text| Moment::parse(text).map_err(|why| format!("until {why}")));
-    let except = fields.text("except");
-    if except.as_deref().is_some_and(|except| except != EXCEPT_REVOKES) {
-        fields.wrong("except", format!("except can only be {EXCEPT_REVOKES:?}"));
-    }
-    let spares_revokes = except.is_some();
-    if is_for_all(&mut fields) {
-        let (answer, paused, after) =
-            set_all(relay, &fields.checked(command)?, Rounds::PausedAtLeast { until, spares_revokes }, |_| true).await?;
+pub async fn pause(relay: &Relay, mut event: Event) -> Answered {
+    if is_for_all(&mut event)? {
+        let (command, orders::PauseAll { until, except, .. }) = event.signed()?;
+        let until = end_of_pause(until.as_deref())?;
+        let spares_revokes = spares_revokes(except.as_deref())?;
+        let (answer, paused, after) = set_all(relay, &command, Rounds::PausedAtLeast { until, spares_revokes }, |_| true).await?;
         let differs = |pause: &PauseView| pause.except != except || pause.until.as_deref().and_then(|end| Moment::parse(end).ok()) != until;
         let kept = after.into_iter().filter(|(name, pause)| !paused.contains(name) && pause.as_ref().is_some_and(differs));
         let stricter: Vec<String> = kept.map(|(name, _)| name).collect();
         let note = (!stricter.is_empty()).then(|| STRICTER_STAYS.to_owned());
         return Ok(answer.and(&PausedAll { paused, stricter, note }));
     }
-    let key = fields.needed_id("partition", PartitionKey::parse);
-    let (command, key) = fields.checked(command.zip(key))?;
+    let (command, order) = event.signed::<orders::Pause>()?;
+    let key = valid("partition", PartitionKey::parse(order.partition))?;
+    let until = end_of_pause(order.until.as_deref())?;
+    let spares_revokes = spares_revokes(order.except.as_deref())?;
     let mut running = siblings::others(&relay.store, &key).await?;
     running.retain(|one| !one.settings.closed && !is_paused(one));
     let answer = run(relay, Pause { partition: key, rounds: Rounds::Paused { until, spares_revokes }, command }).await?;
     Ok(answer.and(&StillRunning { still_running: texts(running.iter().map(|one| &one.key)) }))
 }
 
-fn is_for_all(fields: &mut Fields) -> bool {
-    let is_for_all = fields.flag("all") == Some(true);
-    if is_for_all && fields.text("partition").is_some() {
-        fields.wrong("all", "give either partition or all");
+fn end_of_pause(until: Option<&str>) -> Answered<Option<Moment>> {
+    until.map(Moment::parse).transpose().map_err(|why| wrong("until", format!("until {why}")))
+}
+
+fn spares_revokes(except: Option<&str>) -> Answered<bool> {
+    if except.is_some_and(|except| except != EXCEPT_REVOKES) {
+        return Err(wrong("except", format!("except can only be {EXCEPT_REVOKES:?}")));
     }
-    is_for_all
+    Ok(except.is_some())
+}
+
+fn is_for_all(event: &mut Event) -> Answered<bool> {
+    let is_for_all = event.chooses("all");
+    if is_for_all && event.remove("partition") {
+        return Err(wrong("all", "give either partition or all"));
+    }
+    Ok(is_for_all)
 }
 
 /// Pauses or resumes the open partitions that need it, and also returns their names and the resulting pauses.
@@ -100,14 +109,14 @@ async fn set_all(
     ))
 }
 
-pub async fn resume(relay: &Relay, mut fields: Fields) -> Answered {
-    let command = fields.command("resume");
-    if is_for_all(&mut fields) {
-        let (answer, resumed, _) = set_all(relay, &fields.checked(command)?, Rounds::ResumedUnlessFault, is_paused).await?;
+pub async fn resume(relay: &Relay, mut event: Event) -> Answered {
+    if is_for_all(&mut event)? {
+        let (command, _) = event.signed::<orders::ResumeAll>()?;
+        let (answer, resumed, _) = set_all(relay, &command, Rounds::ResumedUnlessFault, is_paused).await?;
         return Ok(answer.and(&ResumedAll { resumed }));
     }
-    let key = fields.needed_id("partition", PartitionKey::parse);
-    let (command, partition) = fields.checked(command.zip(key))?;
+    let (command, order) = event.signed::<orders::Resume>()?;
+    let partition = valid("partition", PartitionKey::parse(order.partition))?;
     // This comes first, so that an audit between the two steps does not pause the partition again.
     let accepted_batches = rewritten::accept(relay, &command, &partition).await?;
     let mut others = partitions(&relay.store).await?;

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use api::ops::orders;
 use api::ops::rounds::{PlanAnswer, PlanView, PlannedChanges, PlannedFiles, PlannedRejection, PlannedRequest};
 use model::decide::claim::claim_set::Candidate;
 use model::decide::claim::render::{Expelled, Members, Rendered};
@@ -19,14 +20,14 @@ use shared::read::operate::status::waiting_in;
 use shared::read::partitions::unknown_partition;
 
 use crate::answer::{Answered, Halt, OpsAnswer};
-use crate::fields::Fields;
+use crate::event::{Event, valid};
 
 /// Time for all calls to the forge together.
 const FORGE_LIMIT: Duration = Duration::from_secs(20);
 
-pub async fn show(relay: &Relay, mut fields: Fields) -> Answered {
-    let key = fields.needed_id("partition", PartitionKey::parse);
-    let key = fields.checked(key)?;
+pub async fn show(relay: &Relay, event: Event) -> Answered {
+    let order: orders::Plan = event.read()?;
+    let key = valid("partition", PartitionKey::parse(order.partition))?;
     let plan = plan(&relay.store, &key).await?.ok_or_else(|| Halt::refused(unknown_partition(&key)))?;
     let chosen: Vec<&OperationId> = plan.seen.chosen.members.iter().map(|one| &one.operation).collect();
     let members = changes::changes(&relay.store, &chosen).await?;

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use api::ops::orders;
 use model::decide::claim::render::expected_blobs;
 use model::decide::settle::landed::Judged;
 use model::ids::OperationId;
@@ -16,17 +17,16 @@ use shared::read::settle::{batch, failed};
 use shared::transactions::settle::recover::{Recover, RecoverOutcome, RecoverTo};
 
 use crate::answer::{Answered, Halt, OpsAnswer};
-use crate::fields::Fields;
+use crate::event::{Event, valid, wrong};
 use crate::operate::operations::{run, snapshot};
 
 /// Time for all questions to Git together: a hanging forge must not use up the time of the order itself.
 const FORGE_LIMIT: Duration = Duration::from_secs(20);
 
-pub async fn recover(relay: &Relay, mut fields: Fields) -> Answered {
-    let command = fields.command("recover");
-    let operation = fields.needed_id("operation_id", OperationId::parse);
-    let wish = wish_from(&mut fields);
-    let ((command, operation), wish) = fields.checked(command.zip(operation).zip(wish))?;
+pub async fn recover(relay: &Relay, event: Event) -> Answered {
+    let (command, order) = event.signed::<orders::Recover>()?;
+    let operation = valid("operation_id", OperationId::parse(order.operation_id))?;
+    let wish = new_state(&order.to)?;
     let known =
         failed::carriers(&relay.store, &operation).await?.ok_or_else(|| Halt::refused(format!("there is no request {operation}")))?;
     let to = match wish {
@@ -42,17 +42,13 @@ pub async fn recover(relay: &Relay, mut fields: Fields) -> Answered {
     run(relay, transaction, &operation, command, |refusal, now| explain(refusal, &operation, wish, now)).await
 }
 
-/// The new state that an operator orders.
-fn wish_from(fields: &mut Fields) -> Option<OperationStatus> {
-    if !fields.has("to") {
-        fields.missing("to", "to is missing; give waiting, closed or merged");
-    }
-    fields.parsed("to", |text| match text {
+fn new_state(to: &str) -> Answered<OperationStatus> {
+    match to {
         "waiting" => Ok(OperationStatus::Waiting),
         "closed" => Ok(OperationStatus::Closed),
         "merged" => Ok(OperationStatus::Merged),
-        _ => Err(format!("to {:?} is not waiting, closed or merged", text.chars().take(80).collect::<String>())),
-    })
+        _ => Err(wrong("to", format!("to {:?} is not waiting, closed or merged", to.chars().take(80).collect::<String>()))),
+    }
 }
 
 /// Checks with Git whether the order is allowed; `Err` is the sentence that refuses it.

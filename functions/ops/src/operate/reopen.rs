@@ -2,6 +2,7 @@
 
 use api::ops::Outcome;
 use api::ops::batches::{Reopened, ReopenedRequest, RequestState, WAITS_AGAIN};
+use api::ops::orders;
 use model::state::OperationStatus;
 use pipeline::relay::Relay;
 use serde_json::json;
@@ -12,14 +13,13 @@ use shared::transactions::operate::record_command::RecordCommand;
 use shared::transactions::settle::recover::{Recover, RecoverOutcome, RecoverTo};
 
 use crate::answer::{Answered, Halt, OpsAnswer};
-use crate::fields::Fields;
+use crate::event::{self, Event};
 
 const NO_SEAT: &str = "its target is closed or full";
 
-pub async fn reopen(relay: &Relay, mut fields: Fields) -> Answered {
-    let command = fields.command("reopen");
-    let batch = fields.needed_batch();
-    let (command, batch) = fields.checked(command.zip(batch))?;
+pub async fn reopen(relay: &Relay, event: Event) -> Answered {
+    let (command, order) = event.signed::<orders::Reopen>()?;
+    let batch = event::batch("batch_id", &order.batch_id)?;
     let rejected = rejected::of_batch(&relay.store, batch).await?;
     if rejected.is_empty() {
         return Err(Halt::refused(format!("batch {batch} has no rejected request; for FAILED requests, use `muster recover`")));

@@ -2,6 +2,7 @@
 
 use std::time::Instant;
 
+use api::ops::orders;
 use pipeline::relay::Relay;
 use serde_json::json;
 use shared::StoreError;
@@ -10,11 +11,10 @@ use shared::transactions::operate::record_command::RecordCommand;
 use shared::transactions::sweep::purge::{PurgeContents, PurgeDated, Purged};
 
 use crate::answer::{Answered, OpsAnswer};
-use crate::fields::Fields;
+use crate::event::Event;
 
-pub async fn purge(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answered {
-    let command = fields.command("purge");
-    let command = fields.checked(command)?;
+pub async fn purge(relay: &Relay, event: Event, stop_at: Instant) -> Answered {
+    let (command, _) = event.signed::<orders::Purge>()?;
     let (purged, finished) = all(relay, command.dry_run, stop_at).await?;
     let after = json!({
         "removed": {

@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use api::ops::orders;
 use api::ops::partitions::{Advice, PartitionList};
 use model::access_layout::Listing;
 use model::freeze::FreezeWish;
@@ -12,8 +13,7 @@ use model::settings::limits::{Limits, LimitsWish};
 use model::settings::{PartitionWish, Settings};
 use pipeline::forge::{Forge, ForgeError, Preflight, ProjectRef};
 use pipeline::relay::Relay;
-use serde_json::{Value, json};
-use shared::read::operate::doctor::fence::{ADD_FENCE, is_fenced};
+use serde_json::{Map, Value, json};
 use shared::read::partitions::{Partition, partition, partitions, with_removed};
 use shared::read::siblings;
 use shared::transactions::command::CommandOutcome;
@@ -21,7 +21,7 @@ use shared::transactions::operate::set_partition::{PartitionRefusal, SetPartitio
 
 use crate::access::clashes;
 use crate::answer::{Answered, OpsAnswer};
-use crate::fields::Fields;
+use crate::event::{Event, unknown_field, valid, wrong};
 use crate::settings::split::{DOES_NOT_PAY, NOT_TESTED_TOGETHER};
 use crate::settings::{renamed, rules};
 
@@ -32,22 +32,15 @@ const NEW_TARGETS: &str = "a grant for an unknown target creates the target in t
 /// Time for all calls of one preflight together: a hanging forge must not use up the time of the order itself.
 const PREFLIGHT_LIMIT: Duration = Duration::from_secs(20);
 
-pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answered {
-    let command = fields.command("set_partition");
-    let key = fields.needed_id("partition", PartitionKey::parse);
-    let mut wish = wish_from(&mut fields);
+pub async fn set(relay: &Relay, event: Event, stop_at: Instant) -> Answered {
+    let (command, order) = event.signed::<orders::SetPartition>()?;
+    let key = valid("partition", PartitionKey::parse(order.partition.as_str()))?;
+    let mut wish = wish_from(order)?;
     // Omitted fields stay unchanged, so the given ones can only be checked together with the stored ones.
-    let current = match &key {
-        Some(key) => partition(&relay.store, key).await?,
-        None => None,
-    };
+    let current = partition(&relay.store, &key).await?;
     wish.read_location = current.as_ref().map(|now| now.settings.location());
-    let settings = wish.checked_over(current.as_ref().map(|now| &now.settings)).map_err(|problems| fields.all_wrong(problems)).ok();
-    let ((command, key), settings) = fields.checked(command.zip(key).zip(settings))?;
+    let settings = wish.checked_over(current.as_ref().map(|now| &now.settings))?;
     let now = json!(current.as_ref().map(|now| now.to_json()));
-    if wish.require_rules && !is_fenced(&relay.store).await? {
-        return Ok(OpsAnswer::refused(format!("the database has no fence, so an older version could ignore the rules: {ADD_FENCE}"), now));
-    }
     let mut warnings = Vec::new();
     let mut is_strict = false;
     if !settings.closed {
@@ -154,72 +147,54 @@ fn not_frozen(settings: &Settings, others: &[Partition]) -> Option<String> {
     (!names.is_empty()).then(|| format!("this freeze does not stop the other partitions of the branch: {names}. Give each its own freeze"))
 }
 
-fn wish_from(fields: &mut Fields) -> PartitionWish {
-    let mut limits = LimitsWish::default();
-    for name in Limits::NAMES {
-        if let Some(value) = fields.number(name) {
-            limits.set(name, value);
-        }
-    }
-    PartitionWish {
-        project: fields.text("project"),
-        target_branch: fields.text("target_branch"),
-        path_template: fields.text("path_template"),
-        entry_template: listing(fields, "entry_template", Listing::of_entry_template),
-        places: listing(fields, "places", Listing::of_places),
-        allowed_prefixes: fields.texts("allowed_prefixes"),
-        message_template: message_template(fields),
-        required_checks: required_checks(fields),
-        labels: text_list(fields, "labels"),
-        reviewers: text_list(fields, "reviewers"),
-        generated_paths: text_list(fields, "generated_paths"),
-        apply_checks: text_list(fields, "apply_checks"),
-        no_access: text_list(fields, "no_access"),
-        secret_values: text_list(fields, "secret_values"),
-        plain_values: text_list(fields, "plain_values"),
-        freeze: FreezeWish { windows: text_list(fields, "freeze_windows"), time_zone: fields.text("freeze_time_zone") },
-        limits,
+fn wish_from(order: orders::SetPartition) -> Answered<PartitionWish> {
+    Ok(PartitionWish {
+        project: order.project,
+        target_branch: order.target_branch,
+        path_template: order.path_template,
+        entry_template: listing("entry_template", order.entry_template, Listing::of_entry_template)?,
+        places: listing("places", order.places, Listing::of_places)?,
+        allowed_prefixes: order.allowed_prefixes,
+        message_template: order.message_template.map(Option::unwrap_or_default),
+        required_checks: order.required_checks,
+        labels: order.labels,
+        reviewers: order.reviewers,
+        generated_paths: order.generated_paths,
+        apply_checks: order.apply_checks,
+        no_access: order.no_access,
+        secret_values: order.secret_values,
+        plain_values: order.plain_values,
+        freeze: FreezeWish { windows: order.freeze_windows, time_zone: order.freeze_time_zone },
+        limits: limits(&order.settings)?,
         project_id: None,
         renamed_from: None,
         read_location: None,
         moved_files: Vec::new(),
-        closed: fields.flag("closed"),
-        require_rules: fields.flag("require_rules").unwrap_or_default(),
-    }
+        closed: order.closed,
+        require_rules: order.require_rules,
+    })
 }
 
-/// `null` restores Muster's own text, as an empty text does.
-fn message_template(fields: &mut Fields) -> Option<String> {
-    if fields.has("message_template") {
-        return fields.text("message_template");
-    }
-    fields.value_or_null("message_template").map(|_null| String::new())
-}
-
-/// `null` restores the default.
-fn required_checks(fields: &mut Fields) -> Option<Option<Vec<String>>> {
-    let value = fields.value_or_null("required_checks")?;
-    serde_json::from_value(value).map_err(|_| fields.wrong("required_checks", "required_checks is neither a list of texts nor null")).ok()
-}
-
-/// One text, or a list of texts. `null` and an empty list remove all entries.
-fn text_list(fields: &mut Fields, name: &str) -> Option<Vec<String>> {
-    match fields.value_or_null(name)? {
-        Value::Null => Some(Vec::new()),
-        Value::String(text) => Some(vec![text]),
-        other => {
-            serde_json::from_value(other).map_err(|_| fields.wrong(name, format!("{name} is neither a text nor a list of texts"))).ok()
+fn limits(settings: &Map<String, Value>) -> Answered<LimitsWish> {
+    let mut limits = LimitsWish::default();
+    for (name, value) in settings {
+        if !Limits::NAMES.contains(&name.as_str()) {
+            return Err(unknown_field(name));
+        }
+        if !value.is_null() {
+            limits.set(name, value.as_u64().ok_or_else(|| wrong(name, format!("{name} must be a whole number from 0 on")))?);
         }
     }
+    Ok(limits)
 }
 
 /// `null` removes the setting.
-fn listing(fields: &mut Fields, name: &str, parse: fn(Value) -> Result<Listing, Vec<String>>) -> Option<Option<Listing>> {
-    let value = fields.value_or_null(name)?;
-    if value.is_null() {
-        return Some(None);
+fn listing(field: &str, value: Option<Value>, parse: fn(Value) -> Result<Listing, Vec<String>>) -> Answered<Option<Option<Listing>>> {
+    match value {
+        None => Ok(None),
+        Some(Value::Null) => Ok(Some(None)),
+        Some(value) => Ok(Some(Some(parse(value).map_err(|problems| InputError::each(field, problems))?))),
     }
-    parse(value).map_err(|problems| fields.all_wrong(InputError::each(name, problems))).ok().map(Some)
 }
 
 /// Why a project has not passed its preflight.
@@ -253,9 +228,9 @@ async fn preflight(forge: &dyn Forge, key: &PartitionKey, settings: &Settings) -
     }
 }
 
-pub async fn list(relay: &Relay, fields: Fields) -> Answered {
-    fields.check()?;
-    let forge_url = Some(relay.forge.place().trim_end_matches('/').to_owned());
+pub async fn list(relay: &Relay, event: Event) -> Answered {
+    event.read::<orders::ListPartitions>()?;
+    let forge_url = relay.forge.place().trim_end_matches('/').to_owned();
     let all = with_removed(&relay.store).await?;
     let views = |is_removed: bool| all.iter().filter(|one| one.is_removed == is_removed).map(Partition::view).collect();
     Ok(OpsAnswer::done(&PartitionList { partitions: views(false), removed: views(true), forge_url }))

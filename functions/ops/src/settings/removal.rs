@@ -4,6 +4,7 @@
 
 use std::time::{Duration, Instant};
 
+use api::ops::orders;
 use api::ops::partitions::Removal;
 use api::ops::{Changed, Outcome};
 use model::codes::PARTITION_REMOVED;
@@ -30,7 +31,7 @@ use shared::transactions::settle::close_failed::CloseFailed;
 use shared::transactions::settle::fail_as_ordered::FailAsOrdered;
 
 use crate::answer::{Answered, Halt, OpsAnswer};
-use crate::fields::Fields;
+use crate::event::{Event, valid};
 
 const ACCESSES_AT_ONCE: usize = 200;
 /// An answer has a limited size.
@@ -38,9 +39,9 @@ const ENDS_MAX: usize = 10_000;
 /// For each question to the forge about the open batch.
 const FORGE_LIMIT: Duration = Duration::from_secs(5);
 
-pub async fn remove(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answered {
-    let needed = fields.command("remove_partition").zip(fields.needed_id("partition", PartitionKey::parse));
-    let (command, key) = fields.checked(needed)?;
+pub async fn remove(relay: &Relay, event: Event, stop_at: Instant) -> Answered {
+    let (command, order) = event.signed::<orders::RemovePartition>()?;
+    let key = valid("partition", PartitionKey::parse(order.partition))?;
     let store = &relay.store;
     let found = with_removed(store).await?.into_iter().find(|one| one.key == key);
     let found = found.ok_or_else(|| Halt::refused(unknown_partition(&key)))?;

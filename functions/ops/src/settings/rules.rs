@@ -2,6 +2,7 @@
 
 use std::time::Instant;
 
+use api::ops::orders;
 use api::ops::rules::{RuleSetView, RuleSets, Switched};
 use api::ops::{Refusal, texts};
 use model::decide::operate::forgotten::Forgotten;
@@ -14,7 +15,6 @@ use pipeline::relay::{EffectError, Relay};
 use pipeline::rules_file::{self, Refreshed, RulesOnBranch};
 use serde_json::{Value, json};
 use shared::StoreError;
-use shared::read::operate::doctor::fence::{ADD_FENCE, is_fenced};
 use shared::read::partitions::{Partition, partition, partitions, unknown_partition};
 use shared::read::persons::names_of;
 use shared::read::rules::{rule_set_of, rule_sets};
@@ -26,7 +26,7 @@ use shared::transactions::command::{Command, CommandOutcome};
 use shared::transactions::operate::store_rules::{NoteRules, ReadIsOld, Snapshot, StoreRules};
 
 use crate::answer::{Answered, Halt, OpsAnswer};
-use crate::fields::Fields;
+use crate::event::{Event, valid};
 
 /// A sweep may confirm the rules while this action reads the file. The action then begins again.
 const ATTEMPTS: usize = 3;
@@ -39,16 +39,10 @@ enum Wish {
     OnOrAwaited,
 }
 
-pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answered {
-    let command = fields.command("set_rules");
-    let key = fields.needed_id("partition", PartitionKey::parse);
-    if !fields.has("on") {
-        fields.missing("on", "on is missing; give true or false");
-    }
-    let on = fields.flag("on");
-    let awaits_file = fields.flag("await_file").unwrap_or(false);
-    let ((command, key), on) = fields.checked(command.zip(key).zip(on))?;
-    let wish = match (on, awaits_file) {
+pub async fn set(relay: &Relay, event: Event, stop_at: Instant) -> Answered {
+    let (command, orders::SetRules { partition: name, on, await_file }) = event.signed()?;
+    let key = valid("partition", PartitionKey::parse(name))?;
+    let wish = match (on, await_file) {
         (false, _) => Wish::Off,
         (true, false) => Wish::On,
         (true, true) => Wish::OnOrAwaited,
@@ -155,9 +149,6 @@ async fn usable_file(relay: &Relay, partition: &Partition, wish: Wish) -> Result
     let all = partitions(&relay.store).await?;
     let conflict = |one: &Partition| Some(format!("in the partition {}, {}", one.key, one.settings.access_layout().conflict_with_rules()?));
     let mut obstacles: Vec<String> = all.iter().filter(|one| keys.contains(&one.key)).filter_map(conflict).collect();
-    if !is_fenced(&relay.store).await? {
-        obstacles.push(format!("the database has no fence, so an older version of Muster could ignore the rules: {ADD_FENCE}"));
-    }
     let has_rules = rule_sets(&relay.store).await?.iter().any(|set| keys.contains(&set.partition) && !set.is_awaited());
     let may_wait = wish == Wish::OnOrAwaited && !has_rules;
     let project = ProjectRef::of(settings);
@@ -173,9 +164,9 @@ async fn usable_file(relay: &Relay, partition: &Partition, wish: Wish) -> Result
     Ok(Err(obstacles))
 }
 
-pub async fn list(relay: &Relay, mut fields: Fields) -> Answered {
-    let key = fields.id("partition", PartitionKey::parse);
-    fields.check()?;
+pub async fn list(relay: &Relay, event: Event) -> Answered {
+    let order: orders::ListRules = event.read()?;
+    let key = valid("partition", order.partition.map(PartitionKey::parse).transpose())?;
     if let Some(key) = &key
         && partition(&relay.store, key).await?.is_none()
     {
@@ -185,7 +176,7 @@ pub async fn list(relay: &Relay, mut fields: Fields) -> Answered {
     let mut sets = rule_sets(&relay.store).await?;
     sets.retain(|set| all.iter().any(|one| one.key == set.partition));
     let rule_sets = sets.iter().filter(|set| key.as_ref().is_none_or(|key| set.partition == *key)).map(shown).collect();
-    Ok(OpsAnswer::done(&RuleSets { rule_sets, fenced: is_fenced(&relay.store).await? }))
+    Ok(OpsAnswer::done(&RuleSets { rule_sets }))
 }
 
 fn shown(set: &RuleSet) -> RuleSetView {

@@ -1,5 +1,6 @@
 //! `split_partition`: moves folders into a new partition on the same branch.
 
+use api::ops::orders;
 use api::ops::partitions::Advice;
 use model::ids::{InvalidId, PartitionKey};
 use model::input_error::InputError;
@@ -11,7 +12,7 @@ use shared::read::partitions::{partition, unknown_partition};
 use shared::transactions::operate::set_partition::SplitPartition;
 
 use crate::answer::{Answered, Halt, OpsAnswer};
-use crate::fields::Fields;
+use crate::event::{Event, valid, wrong};
 
 pub const DOES_NOT_PAY: &str = "the branch merges only what is up to date, so several partitions on it do not pay: each merge makes the \
                                 other partitions start their batches again, and they take turns";
@@ -19,24 +20,21 @@ pub const DOES_NOT_PAY: &str = "the branch merges only what is up to date, so se
 pub const NOT_TESTED_TOGETHER: &str = "batches of different partitions are not tested together; keep files that depend on each other in \
                                        one partition. If the branch must be up to date for a merge, several partitions are no faster than one";
 
-pub async fn split(relay: &Relay, mut fields: Fields) -> Answered {
-    let command = fields.command("split_partition");
-    let key = fields.needed_id("partition", PartitionKey::parse);
-    let from = fields.id("from", |name| PartitionKey::parse(name).map_err(|why| InvalidId { what: "from", ..why }));
-    let from = from.unwrap_or_else(PartitionKey::default_partition);
-    let typed = fields.texts("folders").unwrap_or_default();
+pub async fn split(relay: &Relay, event: Event) -> Answered {
+    let (command, orders::SplitPartition { partition: name, folders: typed, from }) = event.signed()?;
+    let key = valid("partition", PartitionKey::parse(name))?;
+    let from = from.map(|name| PartitionKey::parse(name).map_err(|why| InvalidId { what: "from", ..why }));
+    let from = valid("from", from.transpose())?.unwrap_or_else(PartitionKey::default_partition);
+    if typed.is_empty() {
+        return Err(InputError::missing("folders", "folders is missing; name one, such as apps/production/").into());
+    }
     let bare = |folder: &String| {
         folder.trim().trim_start_matches("./").trim_end_matches("/**").trim_end_matches("/*").trim_matches('/').to_owned()
     };
     let queries: Vec<PathQuery> = typed.iter().map(|folder| PathQuery { path: bare(folder), hash: false }).collect();
-    fields.all_wrong(
-        queries
-            .iter()
-            .filter_map(|query| check_path(&query.path).err())
-            .map(|why| InputError::invalid("folders", format!("folders: {why}"))),
-    );
-    fields.all_wrong(typed.is_empty().then(|| InputError::missing("folders", "folders is missing; name one, such as apps/production/")));
-    let (command, key) = fields.checked(command.zip(key))?;
+    for query in &queries {
+        check_path(&query.path).map_err(|why| wrong("folders", format!("folders: {why}")))?;
+    }
     let source = partition(&relay.store, &from).await?.ok_or_else(|| Halt::refused(unknown_partition(&from)))?;
     let forge = &relay.forge;
     let project = ProjectRef::of(&source.settings);

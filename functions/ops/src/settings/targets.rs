@@ -2,6 +2,7 @@
 
 use std::time::Instant;
 
+use api::ops::orders;
 use api::ops::partitions::{EndedProposals, TargetList};
 use api::ops::texts;
 use model::ids::{PartitionKey, TargetKey};
@@ -15,21 +16,18 @@ use shared::transactions::command::CommandOutcome;
 use shared::transactions::operate::set_target::SetTarget;
 
 use crate::answer::{Answered, OpsAnswer};
-use crate::fields::Fields;
+use crate::event::{Event, page_size, valid, wrong};
 
 /// Largest value of `capacity` and `used`: far above any real count, and far below the limit of the column.
 const CAPACITY_MAX: u64 = 1_000_000_000;
 
-pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answered {
-    let command = fields.command("set_target");
-    let key = fields.needed_id("target_key", TargetKey::parse);
-    let partition = fields.id("partition", PartitionKey::parse);
-    let capacity = fields.number_or_null("capacity");
+pub async fn set(relay: &Relay, event: Event, stop_at: Instant) -> Answered {
+    let (command, orders::SetTarget { target_key, partition, capacity, closed }) = event.signed()?;
+    let key = valid("target_key", TargetKey::parse(target_key))?;
+    let partition = valid("partition", partition.map(PartitionKey::parse).transpose())?;
     if capacity.flatten().is_some_and(|seats| seats > CAPACITY_MAX) {
-        fields.wrong("capacity", format!("capacity is more than {CAPACITY_MAX}; give null for no limit"));
+        return Err(wrong("capacity", format!("capacity is more than {CAPACITY_MAX}; give null for no limit")));
     }
-    let closed = fields.flag("closed");
-    let (command, key) = fields.checked(command.zip(key))?;
     let actor = command.actor.clone();
     let outcome = relay.store.run(&SetTarget { target: key.clone(), partition, capacity, closed, only_if_absent: false, command }).await?;
     let now = match &outcome {
@@ -50,11 +48,11 @@ pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answere
     Ok(answer.and(&EndedProposals { ended_proposals: texts(ended) }))
 }
 
-pub async fn list(relay: &Relay, mut fields: Fields) -> Answered {
-    let partition = fields.id("partition", PartitionKey::parse);
-    let after = fields.id("after", TargetKey::parse);
-    let limit = fields.limit(PAGE_MAX);
-    fields.check()?;
+pub async fn list(relay: &Relay, event: Event) -> Answered {
+    let order: orders::ListTargets = event.read()?;
+    let partition = valid("partition", order.partition.map(PartitionKey::parse).transpose())?;
+    let after = valid("after", order.after.map(TargetKey::parse).transpose())?;
+    let limit = page_size(order.limit, PAGE_MAX)?;
     let found = targets(&relay.store, partition.as_ref(), after.as_ref(), limit).await?;
     let next_after = if found.len() == limit as usize { found.last().map(|last| last.key.to_string()) } else { None };
     Ok(OpsAnswer::done(&TargetList { targets: found.iter().map(Target::view).collect(), next_after }))

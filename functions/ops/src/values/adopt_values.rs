@@ -3,6 +3,7 @@
 use std::time::Instant;
 
 use api::ops::branch::AdoptedValues;
+use api::ops::orders;
 use model::ids::PartitionKey;
 use pipeline::branch::values::first::Inventory;
 use pipeline::relay::{EffectError, Relay};
@@ -10,13 +11,12 @@ use shared::read::partitions::{partition, unknown_partition};
 
 use crate::access::branch;
 use crate::answer::{Answered, Halt, OpsAnswer};
-use crate::fields::Fields;
+use crate::event::{Event, valid};
 
-pub async fn adopt(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answered {
-    let command = fields.command("adopt");
-    let key = fields.needed_id("partition", PartitionKey::parse);
-    let after = fields.text("after").unwrap_or_default();
-    let (command, key) = fields.checked(command.zip(key))?;
+pub async fn adopt(relay: &Relay, event: Event, stop_at: Instant) -> Answered {
+    let (command, order) = event.signed::<orders::AdoptValues>()?;
+    let key = valid("partition", PartitionKey::parse(order.partition))?;
+    let after = order.after.unwrap_or_default();
     let partition = partition(&relay.store, &key).await?.ok_or_else(|| Halt::refused(unknown_partition(&key)))?;
     if partition.closed_at.is_some() {
         return Ok(OpsAnswer::done(&AdoptedValues::default()));

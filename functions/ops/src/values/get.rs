@@ -1,18 +1,17 @@
 //! The action `get`: reads one value from the target branch.
 
-use api::values::{FoundValue, NoValue};
+use api::values::{FoundValue, GetValue, NoValue};
 use edits::is_single;
 use model::decide::admit::route::route;
 use model::files::Kind;
-use model::ids::{OperationId, TargetKey};
+use model::ids::TargetKey;
 use model::input_error::InputError;
 use model::paths;
-use model::request::{Change, FileEdit, Writes};
+use model::request::FileEdit;
 use model::rules::Identity;
 use model::rules::rights::{About, Act, Rights};
 use model::secrets::{Audience, Origin, Patterns, is_secret};
-use model::state::Action;
-use pipeline::contents::base;
+use pipeline::contents::{at_paths, texts};
 use pipeline::forge::ProjectRef;
 use pipeline::relay::{EffectError, Relay};
 use serde_json::{Value, json};
@@ -22,75 +21,78 @@ use shared::read::{moves, siblings, spellings, targets};
 use shared::store::Store;
 
 use crate::answer::{Answered, OpsAnswer};
-use crate::fields::Fields;
+use crate::event::{Event, valid};
 
 /// `caller` is `None` for an operator.
-pub async fn value(relay: &Relay, mut fields: Fields, caller: Option<&Identity>) -> Answered {
-    let target = fields.needed_id("target_key", TargetKey::parse);
-    let mut edit = json!({ "unset": true });
-    for name in ["path", "at", "document", "format"] {
-        edit[name] = fields.value_or_null(name).unwrap_or_default();
-    }
-    let path = edit["path"].clone();
-    let file = serde_json::from_value::<FileEdit>(edit.clone()).map_err(|why| match path {
-        serde_json::Value::Null => InputError::missing("path", why.to_string()),
-        serde_json::Value::String(_) => wrong_place(&edit, why.to_string()),
-        _ => InputError::invalid("path", why.to_string()),
-    });
-    let file = file.and_then(|file| paths::check_path(&file.path).map(|()| file).map_err(|why| InputError::invalid("path", why)));
-    let file = file.map_err(|error| fields.all_wrong([error])).ok();
-    let (target, file) = fields.checked(target.zip(file))?;
+pub async fn value(relay: &Relay, event: Event, caller: Option<&Identity>) -> Answered {
+    let GetValue { target_key, path, at, document, format } = event.read()?;
+    let target = valid("target_key", TargetKey::parse(target_key))?;
+    valid("path", paths::check_path(&path))?;
+    let file = as_edit(json!({ "path": path, "at": at, "document": document, "format": format }))?;
     let path = &file.path;
+
     let readable = match readable_partition(&relay.store, caller, &target, &[(path, Some(&file.edit))]).await? {
         Ok(readable) => readable,
         Err(refusal) => return Ok(refusal),
     };
-    let found = &readable.partition;
-    let project = ProjectRef::of(&found.settings);
-    let places = found.settings.places();
-    let members = vec![(OperationId::new(), Change::of(Action::Change, Writes::of_edits(vec![file.clone()])))];
-    let read = match pipeline::branch::follow_files(relay, &project, &[path.clone()].into()).await {
-        Ok(head) => base(project.at(&*relay.forge, &head), &places, &members).await.map(|mut files| (head, files.remove(path))),
-        Err(EffectError::Forge(error)) => Err(error),
+    let settings = &readable.partition.settings;
+
+    let (head, text) = match read_at_head(relay, &ProjectRef::of(settings), path).await {
+        Ok(AtHead::Text { head, text }) => (head, text),
+        Ok(AtHead::NoFile { why }) => return Ok(refused(NoValue::NotFound, why)),
+        Ok(AtHead::Unreadable { why }) => return Ok(refused(NoValue::Unreadable, format!("{path}: {why}"))),
+        Err(EffectError::Forge(error)) => return Ok(refused(NoValue::Unavailable, error)),
         Err(EffectError::Store(error)) => return Err(error.into()),
     };
-    if let Ok((_, Some(found))) = &read
-        && found.kind != Kind::File
-    {
-        return Ok(refused(
-            NoValue::NotFound,
-            format!("{path} is {} on the branch {}; name a file", found.kind.name(), project.target_branch),
-        ));
-    }
 
     // A secret may just have moved to this file.
-    let secrets = partition(&relay.store, &found.key).await?.map_or_else(|| found.settings.secrets.clone(), |now| now.settings.secrets);
-    Ok(match read.map(|(head, found)| (head, found.and_then(|found| found.text))) {
-        // A refusal names the commit, too.
-        Ok((head, Some(Ok(text)))) => {
-            let is_generated = paths::is_generated(path, &found.settings.generated_paths);
-            shown(&file, &text, &head, &secrets, readable.audience(path), is_generated).with("commit", head.into())
-        }
-        Ok((_, Some(Err(why)))) => refused(NoValue::Unreadable, format!("{path}: {why}")),
-        Ok((_, None)) => match moves::away_from(&relay.store, &project.path, &project.target_branch, path).await? {
-            Some(moved) => refused(NoValue::NotFound, moved.in_words(path)),
-            None => refused(NoValue::NotFound, format!("the branch {} has no file {path}", project.target_branch)),
-        },
-        Err(error) => refused(NoValue::Unavailable, error),
+    let now = partition(&relay.store, &readable.partition.key).await?;
+    let secrets = now.as_ref().map_or(&settings.secrets, |now| &now.settings.secrets);
+    let is_generated = paths::is_generated(path, &settings.generated_paths);
+    // A refusal names the commit, too.
+    Ok(shown(&file, &text, &head, secrets, readable.audience(path), is_generated).with("commit", head.into()))
+}
+
+/// What the target branch has at a path.
+enum AtHead {
+    Text { head: String, text: String },
+    NoFile { why: String },
+    Unreadable { why: String },
+}
+
+async fn read_at_head(relay: &Relay, project: &ProjectRef, path: &str) -> Result<AtHead, EffectError> {
+    let branch = &project.target_branch;
+    let head = pipeline::branch::follow_files(relay, project, &[path.to_owned()].into()).await?;
+    let at = project.at(&*relay.forge, &head);
+
+    let Some(found) = at_paths(at, &[path]).await?.remove(path) else {
+        let why = match moves::away_from(&relay.store, &project.path, branch, path).await? {
+            Some(moved) => moved.in_words(path),
+            None => format!("the branch {branch} has no file {path}"),
+        };
+        return Ok(AtHead::NoFile { why });
+    };
+    if found.kind != Kind::File {
+        return Ok(AtHead::NoFile { why: format!("{path} is {} on the branch {branch}; name a file", found.kind.name()) });
+    }
+
+    Ok(match texts(at, &[(path.to_owned(), found.blob_id)]).await?.remove(0) {
+        Ok(text) => AtHead::Text { head, text },
+        Err(why) => AtHead::Unreadable { why },
     })
+}
+
+/// The editor names a place by an edit there, and needs an action for that. This edit is never applied.
+fn as_edit(mut place: Value) -> Result<FileEdit, InputError> {
+    place["unset"] = true.into();
+    serde_json::from_value(place.clone()).map_err(|why| wrong_place(&place, why.to_string()))
 }
 
 /// Finds the field that makes an edit with a path unreadable.
 fn wrong_place(edit: &Value, why: String) -> InputError {
     let with_document = json!({ "unset": true, "at": ["key"], "document": edit["document"] });
-    if edit["at"].is_null() {
-        InputError::missing("at", why)
-    } else if serde_json::from_value::<Vec<edits::Step>>(edit["at"].clone()).is_err() {
-        InputError::invalid("at", why)
-    } else if serde_json::from_value::<edits::Edit>(with_document).is_err() {
+    if serde_json::from_value::<edits::Edit>(with_document).is_err() {
         InputError::invalid("document", why)
-    } else if serde_json::from_value::<Option<edits::Format>>(edit["format"].clone()).is_err() {
-        InputError::invalid("format", why)
     } else {
         // The fields do not fit each other.
         InputError::general(why)

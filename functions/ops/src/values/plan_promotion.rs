@@ -7,7 +7,7 @@ mod reach;
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::promotions::State;
-use api::promotions::{PlannedRequest, PromotedService, Promotion};
+use api::promotions::{PlanPromotion, PlannedRequest, PromotedService, Promotion};
 use api::values::NoValue;
 use deploys::file::{File, Files};
 use deploys::promotion::{self, Copied, Direction, Plan, Planner, Selection, Service};
@@ -31,7 +31,7 @@ use shared::read::marks;
 use shared::store::Store;
 
 use crate::answer::{Answered, Halt, OpsAnswer};
-use crate::fields::Fields;
+use crate::event::{Event, valid, wrong};
 use crate::values::get::refused;
 use doubts::{Allowed, Doubts};
 use reach::{Reach, Recorded};
@@ -52,24 +52,20 @@ struct Order {
 }
 
 impl Order {
-    fn of(mut fields: Fields) -> Answered<Self> {
-        let target = fields.needed_id("target_key", TargetKey::parse);
-        let from = fields.needed_id("from", Ok);
-        let to = fields.needed_id("to", Ok);
-        if from.is_some() && from == to {
-            fields.wrong("to", "from and to name the same environment");
+    fn of(target: TargetKey, asked: PlanPromotion) -> Answered<Self> {
+        let PlanPromotion { from, to, services, all, unapplied, rolled_back, other_image, anchors, .. } = asked;
+        for (field, environment) in [("from", &from), ("to", &to)] {
+            if environment.is_empty() {
+                return Err(InputError::missing(field, format!("{field} is missing")).into());
+            }
         }
-
-        let services = fields.texts("services").unwrap_or_default();
-        if fields.flag("all").unwrap_or(false) != services.is_empty() {
-            fields.all_wrong([InputError::general("send either services or all")]);
+        if from == to {
+            return Err(wrong("to", "from and to name the same environment"));
         }
-
-        let mut flag = |name| fields.flag(name).unwrap_or(false);
-        let allowed = Allowed { unapplied: flag("unapplied"), rolled_back: flag("rolled_back"), other_image: flag("other_image") };
-        let anchors = flag("anchors");
-        let (target, (from, to)) = fields.checked(target.zip(from.zip(to)))?;
-        Ok(Self { target, from, to, services, allowed, anchors })
+        if all != services.is_empty() {
+            return Err(InputError::general("send either services or all").into());
+        }
+        Ok(Self { target, from, to, services, allowed: Allowed { unapplied, rolled_back, other_image }, anchors })
     }
 
     fn direction(&self) -> Direction<'_> {
@@ -82,16 +78,16 @@ impl Order {
 }
 
 /// `caller` is `None` for an operator. An order that names only the target records the new services of the branch, and plans nothing.
-pub async fn run(relay: &Relay, mut fields: Fields, caller: Option<&Identity>) -> Answered {
-    if !["from", "to", "services", "all"].iter().any(|name| fields.has(name)) {
-        let target = fields.needed_id("target_key", TargetKey::parse);
-        let target = fields.checked(target)?;
+pub async fn run(relay: &Relay, event: Event, caller: Option<&Identity>) -> Answered {
+    let asked: PlanPromotion = event.read()?;
+    let target = valid("target_key", TargetKey::parse(asked.target_key.as_str()))?;
+    if asked.from.is_empty() && asked.to.is_empty() && asked.services.is_empty() && !asked.all {
         let reach = read_reach(&relay.store, caller, &target).await?;
         let head = pipeline::branch::follow(relay, &ProjectRef::of(&reach.home.settings)).await.map_err(unread)?;
         return Ok(OpsAnswer::done(&json!({ "commit": head })));
     }
 
-    let order = Order::of(fields)?;
+    let order = Order::of(target, asked)?;
     let mut reach = read_reach(&relay.store, caller, &order.target).await?;
     let mut wanted = find_files(relay, &order, &mut reach).await?;
     // The newest commits can change the layout, and with it the files of a service.

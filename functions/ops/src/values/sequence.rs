@@ -1,5 +1,6 @@
 //! `reset_sequence`: forgets the numbers of a file's keys.
 
+use api::ops::orders;
 use model::decide::admit::route::route;
 use model::ids::TargetKey;
 use model::paths::check_path;
@@ -10,18 +11,12 @@ use shared::read::{moves, siblings, spellings, targets};
 use shared::transactions::values::reset_sequence::ResetSequence;
 
 use crate::answer::{Answered, Halt, OpsAnswer};
-use crate::fields::Fields;
+use crate::event::{Event, valid};
 
-pub async fn reset(relay: &Relay, mut fields: Fields) -> Answered {
-    let command = fields.command("reset_sequence");
-    let target = fields.needed_id("target_key", TargetKey::parse);
-    if !fields.has("path") {
-        fields.missing("path", "path is missing");
-    }
-    let path = fields.parsed("path", |path| check_path(path).map(|()| path.to_owned()));
-    let document = fields.text("document");
-    let keys = fields.texts("keys").unwrap_or_default();
-    let ((command, target), path) = fields.checked(command.zip(target).zip(path))?;
+pub async fn reset(relay: &Relay, event: Event) -> Answered {
+    let (command, orders::ResetSequence { target_key, path, document, keys }) = event.signed()?;
+    let target = valid("target_key", TargetKey::parse(target_key))?;
+    valid("path", check_path(&path))?;
     let store = &relay.store;
     let target = spellings::target(store, &target).await?;
     let Some(home) = targets::home(store, &target).await? else { return Err(Halt::refused(format!("there is no target {target}"))) };

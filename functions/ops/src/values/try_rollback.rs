@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use api::deploys::TriedRollback;
+use api::ops::orders;
 use api::values::NoValue;
 use deploys::charts::is_of_dependencies;
 use deploys::file::File;
@@ -25,21 +26,22 @@ use shared::read::partitions::{self, Partition};
 use shared::read::values::{Present, read_files};
 
 use crate::answer::{Answered, Halt, OpsAnswer};
-use crate::fields::Fields;
+use crate::event::{Event, valid};
 use crate::values::get::{Readable, readable_partition, refused};
 
 /// `caller` is `None` for an operator.
-pub async fn run(relay: &Relay, mut fields: Fields, caller: Option<&Identity>) -> Answered {
-    if fields.has("path") == fields.has("change") {
-        fields.all_wrong([InputError::general("send either path or change")]);
+pub async fn run(relay: &Relay, event: Event, caller: Option<&Identity>) -> Answered {
+    let order: orders::TryRollback = event.read()?;
+    if order.path.is_some() == order.change.is_some() {
+        return Err(InputError::general("send either path or change").into());
     }
-    let target = fields.needed_id("target_key", TargetKey::parse);
-    let path = fields.parsed("path", |path| check_path(path).map(|()| path.to_owned()));
-    let change = fields.parsed("change", planned_change);
-    let has_key = fields.text("key").is_some();
-    let place = fields.parsed("place", |text| serde_json::from_str::<edits::Edit>(text));
+    let target = valid("target_key", TargetKey::parse(order.target_key))?;
+    let path = order.path;
+    valid("path", path.as_deref().map(check_path).transpose())?;
+    let change = valid("change", order.change.as_deref().map(planned_change).transpose())?;
+    let has_key = order.key.is_some();
+    let place = valid("place", order.place.as_deref().map(serde_json::from_str::<edits::Edit>).transpose())?;
     let place = place.map(|edit| place_of(edits::Edit { action: edits::Action::Unset, ..edit }));
-    let target = fields.checked(target)?;
     let mut places = Vec::from_iter(path.as_deref().map(|path| (path, place.as_ref())));
     places.extend(change.iter().flat_map(Change::edits).map(|file| (file.path.as_str(), Some(&file.edit))));
     let readable = match readable_partition(&relay.store, caller, &target, &places).await? {

@@ -11,7 +11,7 @@ from journey.database import HOST, Database
 from journey.on_serve import start_server
 from journey.release import CHECKOUT, Release
 from journey.repository import Repository
-from journey.shell import REFUSED, Shell, same, stop
+from journey.shell import Shell, same, stop
 from journey.team.company import Company
 from journey.team.site import FIRST_FILES, Team
 
@@ -74,11 +74,9 @@ class TeamOnServe(Team):
         self.server, self.url = start_server(service, words, self.log_file, self.running)
 
     def prepare(self, shell: Shell, line: str) -> None:
-        """A database server must refuse old versions first. Until then, nobody may sign in."""
         before = self.settings().read_text()
-        shell.muster(line, exits=REFUSED, says="--fence")
+        shell.muster(f"{line} --dry-run")
         same(self.settings().read_text(), before)
-        shell.muster(f"migrate --database mysql://{self.database.root.netloc}/{DATABASE} --fence")
 
     def use_new_settings(self, printed: str) -> None:
         assert "muster serve" in printed, printed

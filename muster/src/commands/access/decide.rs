@@ -19,7 +19,7 @@ pub struct Decide {
     /// Id of the proposal; its last 8 characters are enough
     id: String,
     /// A comment for the requester and the audit
-    #[arg(long, short = 'm', alias = "reason", value_name = "TEXT")]
+    #[arg(long, short = 'm', value_name = "TEXT")]
     comment: Option<String>,
     /// Do not ask for confirmation
     #[arg(long, short)]

@@ -56,9 +56,7 @@ struct Ended {
 
 pub async fn offboard(client: &Client, offboard: Offboard, screen: &Screen) -> Result<(), Failure> {
     let Offboard { subject, signed, other_persons, no_wait, timeout } = offboard;
-    // An old server would revoke, but could not confirm the result. The oldest ones are known as Muster only after an answer.
     let served = Served::for_operator(client).await.unwrap_or_default();
-    client.check_version().await?;
 
     let wanted = orders::Offboard { subject_id: subject.clone(), other_persons, after: None };
     let stopped =

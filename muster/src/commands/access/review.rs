@@ -34,7 +34,7 @@ pub struct Review {
     #[arg(long, requires = "target", conflicts_with = "keep")]
     keep_rest: bool,
     /// A comment for the audit
-    #[arg(long, short = 'm', alias = "reason", value_name = "TEXT")]
+    #[arg(long, short = 'm', value_name = "TEXT")]
     comment: Option<String>,
     /// Do not ask for confirmation
     #[arg(long, short)]

@@ -55,7 +55,7 @@ async fn is_declared(client: &Client, request: &NewRequest, role: &str) -> bool 
 /// Adds a similar target to a refusal. To the rules, a mistyped target is one that only the operators' rule for all targets covers.
 pub async fn refused(client: &Client, failure: Failure, typed: &str) -> Failure {
     let is_unknown = failure.name() == "unknown-target";
-    let without_rule = api::older::refusals::without_rule(failure.message());
+    let without_rule = api::sentences::refusals::without_rule(failure.message());
     if !is_unknown && without_rule.is_none() {
         return failure;
     }

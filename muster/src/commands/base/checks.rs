@@ -12,7 +12,7 @@ use crate::screen::Screen;
 
 /// Runs the checks, and prints nothing.
 pub async fn examine(client: &Client) -> Result<Answer<DoctorAnswer>, Failure> {
-    ask(client, &orders::Doctor {}).await
+    ask(client, &orders::Doctor::default()).await
 }
 
 fn state(check: &Check) -> &'static str {

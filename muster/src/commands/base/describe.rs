@@ -202,6 +202,12 @@ pub fn step(step: &BatchStep, forge: ForgeWords) -> String {
     words.to_owned()
 }
 
+/// The limit after a slow commit, and the command that ends it.
+pub fn smaller_batches(smaller: &api::SmallerBatches, partition: &str) -> String {
+    let limit = smaller.in_words(&at(&smaller.until));
+    format!("{limit}, or until `muster resume{} -m REASON`", super::phrases::partition_option(partition))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

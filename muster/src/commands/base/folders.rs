@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use model::paths::{check_prefix, contains, is_ci_file};
+use model::paths::{check_prefix, contains, folders_above, is_ci_file};
+use model::portable::folded;
 use serde_json::Value;
 
 use super::survey::services::read_layout;
@@ -33,6 +34,8 @@ pub struct Checkout<'c> {
     root: &'c Path,
     /// The files that a CI reads, by their names or their content.
     pub ci_files: BTreeSet<String>,
+    /// The first of them in each folder, by its folded name without the last slash.
+    ci_folders: BTreeMap<String, String>,
 }
 
 impl<'c> Checkout<'c> {
@@ -51,7 +54,11 @@ impl<'c> Checkout<'c> {
                 unread.extend(named.filter(|path| ci_files.insert((*path).clone())).cloned());
             }
         }
-        Self { root, ci_files }
+        let mut ci_folders = BTreeMap::new();
+        for file in &ci_files {
+            ci_folders.entry(folded(folder_of(file).trim_end_matches('/'))).or_insert_with(|| file.clone());
+        }
+        Self { root, ci_files, ci_folders }
     }
 
     /// The files with a deploy key, except those in a folder of the CI.
@@ -80,7 +87,8 @@ impl<'c> Checkout<'c> {
 
     /// A file of the CI whose folder contains this path.
     fn ci_file_near(&self, path: &str) -> Option<&String> {
-        self.ci_files.iter().find(|file| contains(folder_of(file), path))
+        let path = folded(path);
+        folders_above(&path).chain([path.as_str()]).filter_map(|folder| self.ci_folders.get(folder)).min()
     }
 
     /// The files of the CI that only an exclusion protects. Muster refuses the others by their names.

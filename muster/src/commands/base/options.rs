@@ -1,8 +1,8 @@
 //! The server's messages name members of the API. The command names the option of a mistake's field, and adds hints.
 //! It replaces nothing within a sentence, because that can contain the user's own names.
 
-use api::older::advice::{Advice, advice_in};
 use api::problems::{MistakeCode, input_errors};
+use api::sentences::advice::{Advice, advice_in};
 use edits::Advice as OfEdit;
 use model::input_error::InputError;
 use serde::Deserialize;

@@ -20,6 +20,7 @@ pub struct WhichPartition {
     /// Name of the partition [default: that of the checkout, else default; for round and drift: all]
     #[arg(long, value_name = "NAME")]
     partition: Option<String>,
+    // The manual and `doctor` show this form: `muster resume PARTITION`.
     #[arg(hide = true, value_name = "PARTITION", conflicts_with = "partition")]
     positional: Option<String>,
 }

@@ -39,13 +39,9 @@ pub(super) async fn value(
             if entry.operation_id.as_ref() != Some(&present.operation_id) {
                 screen.progress(&on_branch(present));
             }
-            if entry.applied_value.is_none() {
-                client.check_version().await?;
-            }
             return found(entry, &place);
         }
         let Some(cursor) = page.next_cursor else {
-            client.check_version().await?;
             return Err(Failure::new(Kind::NotFound, format!("no value of {place} is known to be applied. {}", on_branch(present))));
         };
         query = named.iter().cloned().chain([("cursor", cursor)]).collect();

@@ -12,7 +12,6 @@ use super::past::state_in_words;
 use super::present;
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Call, Client};
-use crate::commands::base::lists::PAGE;
 use crate::commands::base::repository::{Label, Served};
 
 /// One key of one service.
@@ -70,22 +69,11 @@ pub(super) async fn read_lines(client: &Client, served: &Served) -> Result<Lines
     let mut all = Lines::default();
     let mut lines = BTreeMap::<_, Line>::new();
     let mut cursor = None;
-    let mut limit = ROWS_MAX as usize;
     loop {
-        let query = [("limit", limit.to_string())].into_iter().chain(cursor.clone().map(|cursor| ("cursor", cursor))).collect();
-        let page: ValuePage = match client.read(Call { query, ..Call::get("/values") }).await {
-            // A server of 0.6.0 refuses a large page.
-            Err(failure) if failure.kind() == Kind::Usage && limit > PAGE => {
-                limit = PAGE;
-                continue;
-            }
-            page => page?.typed,
-        };
+        let query = [("limit", ROWS_MAX.to_string())].into_iter().chain(cursor.clone().map(|cursor| ("cursor", cursor))).collect();
+        let page: ValuePage = client.read(Call { query, ..Call::get("/values") }).await?.typed;
         for row in &page.rows {
             let service = &row.service;
-            if service.is_empty() {
-                client.check_version().await?;
-            }
             for (environment, value) in row.cells().filter(|(_, value)| !is_deleted(value)) {
                 let label = served.label(Some(&value.partition));
                 let empty = ValueRow { service: service.clone(), path: row.path.clone(), key: row.key.clone(), ..ValueRow::default() };

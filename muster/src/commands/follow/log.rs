@@ -48,9 +48,6 @@ pub struct Log {
     /// Only what this person or caller did
     #[arg(long, value_name = "NAME")]
     actor: Option<String>,
-    /// The released spelling of --actor. In other lists, --person means the subject
-    #[arg(long, hide = true, conflicts_with = "actor")]
-    person: Option<String>,
     /// Only records about the accesses of this person
     #[arg(long)]
     subject: Option<String>,
@@ -95,9 +92,6 @@ struct Documents {
 }
 
 pub async fn log(client: &Client, wanted: Log, screen: &Screen) -> Result<(), Failure> {
-    if let Some(name) = &wanted.person {
-        screen.progress(&format!("This lists what {name} did, as --actor does. For the records about this person, use --subject."));
-    }
     let operation_id = match &wanted.request {
         Some(typed) => Some(ids::whole_id(client, typed).await?),
         None => None,
@@ -109,14 +103,15 @@ pub async fn log(client: &Client, wanted: Log, screen: &Screen) -> Result<(), Fa
     let mut order = orders::Log {
         since: wanted.since,
         until: wanted.until,
-        by_actor: wanted.actor.or(wanted.person),
+        by_actor: wanted.actor,
         subject_id: wanted.subject,
         target_key: wanted.target,
         of_action,
         of_request,
         partition: wanted.partition,
         operation_id,
-        batch_id: wanted.batch,
+        batch_id: wanted.batch.map(|number| number.to_string()),
+        partitions: None,
         limit: None,
         after: None,
     };

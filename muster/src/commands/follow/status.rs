@@ -7,7 +7,7 @@ use model::state::ForgeState;
 use crate::client::failure::Failure;
 use crate::client::{Call, Client};
 use crate::commands::base::apply;
-use crate::commands::base::describe::{self, code_in_words};
+use crate::commands::base::describe::{self, code_in_words, smaller_batches};
 use crate::moment::{ago, at};
 use crate::screen::Screen;
 
@@ -89,13 +89,21 @@ fn notes(one: &PartitionStatus) -> String {
     });
     let failed = |age_s| format!("FAILED revokes: {}, the oldest from {} ago; their accesses still exist", one.revokes.failed, ago(age_s));
     let not_applied = one.not_applied.as_ref().map(apply::backlog_in_words);
-    let notes = [paused.or(closed), series, frozen, of_batch, one.revokes.oldest_failed_age_s.map(failed), not_applied];
+    let smaller = one.smaller_batches.as_ref().map(|smaller| smaller_batches(smaller, &one.partition));
+    let notes = [paused.or(closed), series, frozen, smaller, of_batch, one.revokes.oldest_failed_age_s.map(failed), not_applied];
     notes.into_iter().flatten().collect::<Vec<_>>().join("; ")
 }
 
 #[cfg(test)]
 mod tests {
     use serde_json::json;
+
+    fn partition_with(name: &str, member: serde_json::Value) -> serde_json::Value {
+        let revokes = api::Revokes::default();
+        let mut partition = json!({ "partition": "default", "project": "a/b", "target_branch": "main", "waiting": 0, "revokes": revokes });
+        partition[name] = member;
+        partition
+    }
 
     #[test]
     fn the_notes_say_what_stops_the_batch() {
@@ -106,7 +114,7 @@ mod tests {
         ] {
             let mut batch = json!({ "batch_id": "7", "status": "RUNNING", "step": "", "age_s": 1, "progress_age_s": 1, "code": "a_code" });
             batch[name] = value;
-            let partition = json!({ "partition": "default", "project": "a/b", "target_branch": "main", "active_batch": batch });
+            let partition = partition_with("active_batch", batch);
             assert_eq!(super::notes(&serde_json::from_value(partition).expect("a partition")), said);
         }
     }
@@ -115,15 +123,24 @@ mod tests {
     fn the_notes_count_the_failed_pipelines_from_the_second_one_on() {
         for (count, said) in [(1, ""), (7, "7 pipelines have failed since 2027-01-04 09:30 UTC, and none has passed")] {
             let failed = json!({ "count": count, "since": "2027-01-04T09:30:00Z" });
-            let partition = json!({ "partition": "default", "project": "a/b", "target_branch": "main", "failed_pipelines": failed });
+            let partition = partition_with("failed_pipelines", failed);
             assert_eq!(super::notes(&serde_json::from_value(partition).expect("a partition")), said);
         }
     }
 
     #[test]
+    fn the_notes_name_the_limit_after_a_slow_commit_and_its_end() {
+        let smaller = json!({ "max_requests": 26, "until": "2027-01-04T09:30:00Z" });
+        let partition = json!({ "partition": "apps", "project": "a/b", "target_branch": "main", "smaller_batches": smaller });
+        let notes = super::notes(&serde_json::from_value(partition).expect("a partition"));
+        let end = "26 of the requests until 2027-01-04 09:30 UTC, or until `muster resume --partition apps -m REASON`";
+        assert!(notes.ends_with(end), "{notes}");
+    }
+
+    #[test]
     fn a_blocked_batch_that_was_requeued_needs_no_operator() {
         let batch = json!({ "batch_id": "7", "status": "BLOCKED", "step": "", "age_s": 1, "progress_age_s": 1, "fail_code": "requeued" });
-        let partition = json!({ "partition": "default", "project": "a/b", "target_branch": "main", "active_batch": batch });
+        let partition = partition_with("active_batch", batch);
         let notes = super::notes(&serde_json::from_value(partition).expect("a partition"));
         assert!(notes.starts_with("the batch is failing: an operator ended the batch"), "{notes}");
     }

@@ -47,6 +47,7 @@ async fn withdraw_request(client: &Client, id: &str, timeout: Duration, screen: 
     let until = Instant::now() + timeout;
     let mut request: Answer<RequestAnswer> = delete(client, format!("/requests/{}", look::encoded(id))).await?;
     let id = screen.id(id);
+    let ends_hold = request.ends_hold;
     if waits_for_batch(client, &request).await {
         let batch = request.batch_id.as_deref().unwrap_or_default();
         screen.progress(&format!("Request {id} is in batch {batch}. Muster makes that batch again without it."));
@@ -54,7 +55,7 @@ async fn withdraw_request(client: &Client, id: &str, timeout: Duration, screen: 
         request = until_ctrl_c(&stopped, after_its_batch(client, request, until, screen)).await?;
     }
     repository::name_in(client, &mut request.json, screen).await;
-    let result = match request.status.known() {
+    let mut result = match request.status.known() {
         Some(OperationStatus::Merged) => {
             let message = format!(
                 "request {id} is MERGED: the merge came before Muster could stop the batch. To undo it, send a revoke or another change"
@@ -70,6 +71,11 @@ async fn withdraw_request(client: &Client, id: &str, timeout: Duration, screen: 
         }
         _ => format!("Muster has stored your withdrawal. Request {id} is still {}. See what happens next: muster why {id}", request.status),
     };
+    if ends_hold {
+        let when = if request.status == OperationStatus::InBatch { "ends with it" } else { "has ended" };
+        result = format!("{result}\nIts hold {when}, so jobs can change its keys again, unless `muster holds` lists another hold of them.");
+        request.json["ends_hold"] = true.into();
+    }
     screen.answer(&request.json, |screen| screen.say(&result));
     Ok(())
 }

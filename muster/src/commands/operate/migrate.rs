@@ -1,11 +1,11 @@
-//! `muster migrate`: updates the schema, and sets the rights of the server and the fence.
+//! `muster migrate`: updates the schema, and sets the rights of the server.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::Result;
 use clap::Args;
-use migrations::{Fence, MigrationError};
+use migrations::MigrationError;
 use serde_json::json;
 
 use crate::screen::Screen;
@@ -22,15 +22,9 @@ pub struct MigrateOptions {
     /// Give this database user the rights that `muster serve` needs, and end its right to write to all tables
     #[arg(long, value_name = "USER[@HOST]")]
     serve_user: Option<String>,
-    /// Add the fence that rules need: the database then refuses the requests, approvals and rounds of releases that know no rules
-    #[arg(long)]
-    fence: bool,
-    /// The same as --fence
-    #[arg(long, hide = true)]
-    fence_all: bool,
-    /// Lift the fence
-    #[arg(long, conflicts_with_all = ["fence", "fence_all"])]
-    no_fence: bool,
+    /// Has no effect; the manual of 0.7.0 tells scripts to give it
+    #[arg(long = "fence", hide = true)]
+    _fence: bool,
 }
 
 pub async fn migrate(options: MigrateOptions, screen: &Screen) -> Result<ExitCode> {
@@ -57,20 +51,6 @@ pub async fn migrate(options: MigrateOptions, screen: &Screen) -> Result<ExitCod
         migrations::grant_to_server(&options.database, &authorities, user).await?;
         screen.say(&format!("{user} has the rights that `muster serve` needs"));
     }
-    let mut fence = None;
-    if options.fence || options.fence_all || options.no_fence {
-        let wanted = if options.no_fence { Fence::Off } else { Fence::On };
-        migrations::set_fence(&options.database, &authorities, wanted).await?;
-        screen.say(match wanted {
-            Fence::On => "the database has the fence: it refuses the requests, approvals and rounds of releases that know no rules",
-            Fence::Off => "the database has no fence: an older Muster can admit requests, and it ignores all rules",
-        });
-        fence = Some(wanted == Fence::On);
-    }
-    let answer = match fence {
-        Some(fence) => json!({ "applied": applied, "fence": fence }),
-        None => json!({ "applied": applied }),
-    };
-    screen.answer(&answer, |_| {});
+    screen.answer(&json!({ "applied": applied }), |_| {});
     Ok(ExitCode::SUCCESS)
 }

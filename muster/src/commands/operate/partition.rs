@@ -76,26 +76,25 @@ fn wish(set: &SetPartition) -> Result<orders::SetPartition, Failure> {
         // Numbers and truth values keep their type; everything else is text.
         settings.insert(name.to_owned(), serde_json::from_str(value).unwrap_or_else(|_| value.into()));
     }
+    let given = |list: &[String]| (!list.is_empty()).then(|| list.to_vec());
     Ok(orders::SetPartition {
         partition: set.named.name(),
         project: set.project.clone(),
         target_branch: set.branch.clone(),
         path_template: set.path_template.clone(),
-        places: None,
-        no_access: None,
-        allowed_prefixes: set.allowed_prefixes.clone(),
-        labels: set.labels.clone(),
-        reviewers: set.reviewers.clone(),
-        generated_paths: set.generated_paths.clone(),
-        secret_values: set.secret_values.clone(),
-        plain_values: set.plain_values.clone(),
-        apply_checks: set.apply_checks.clone(),
-        required_checks: required_checks::of_options(&set.checks, set.no_checks),
+        allowed_prefixes: given(&set.allowed_prefixes),
+        labels: given(&set.labels),
+        reviewers: given(&set.reviewers),
+        generated_paths: given(&set.generated_paths),
+        secret_values: given(&set.secret_values),
+        plain_values: given(&set.plain_values),
+        apply_checks: given(&set.apply_checks),
+        required_checks: required_checks::of_options(&set.checks, set.no_checks).map(Some),
         freeze_windows: (set.no_freeze || !set.freeze.is_empty()).then(|| set.freeze.clone()),
         freeze_time_zone: set.time_zone.clone(),
         closed: set.closed,
-        require_rules: false,
         settings,
+        ..orders::SetPartition::default()
     })
 }
 
@@ -106,7 +105,7 @@ async fn add_places(client: &Client, file: PlacesFile, wish: &mut orders::SetPar
     let has_places = partitions.iter().any(|one| one.partition == wish.partition && one.places.is_some());
     let mut notes = Vec::new();
     if !file.places.is_empty() {
-        wish.places = Some(file.places);
+        wish.places = Some(file.places.into());
     } else if has_places && !wish.settings.contains_key("places") {
         notes.push("The file has no places, so the stored places stay in force. `--set places=null` removes them.".to_owned());
     }

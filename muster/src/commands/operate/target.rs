@@ -49,7 +49,7 @@ pub async fn target(client: &Client, target: Target, screen: &Screen) -> Done {
 }
 
 async fn list(client: &Client, partition: Option<String>, screen: &Screen) -> Done {
-    let mut wanted = orders::ListTargets { partition, after: None };
+    let mut wanted = orders::ListTargets { partition, after: None, limit: None };
     let mut targets = Vec::new();
     let mut last = loop {
         let page = ask(client, &wanted).await?;

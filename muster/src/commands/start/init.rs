@@ -44,9 +44,10 @@ pub struct Init {
 pub fn init(init: &Init, screen: &Screen) -> Result<(), Failure> {
     let wrong = |path: &Path, why: String| Failure::new(Kind::Usage, format!("{}: {why}", path.display()));
     let asks = !init.yes && screen.is_terminal() && std::io::stdin().is_terminal();
-    let propose_rules = |places: &[Value]| {
+    let propose_rules = |places: &[Value], surveyed: Option<&Choice>| {
         let rules = FirstRules::new(&RulesFor {
             checkout: &init.folder,
+            surveyed,
             places,
             allowed: &folders::deploy_folders(&init.folder),
             approvers: &api::ops::texts(&init.approvers),
@@ -62,7 +63,7 @@ pub fn init(init: &Init, screen: &Screen) -> Result<(), Failure> {
         if wants_rules {
             screen.say(&format!("{} exists, and stays as it is.\n", init.output.display()));
             let places = PlacesFile::read(&init.output)?.places;
-            let rules = propose_rules(&places)?;
+            let rules = propose_rules(&places, None)?;
             let answer = json!({ "proposals": [], "left_out": [], "places": places, "output": null, "next": [], "rules": rules });
             let next = rules.and_then(|rules| rules.next());
             screen.answer(&answer, |screen| screen.say(next.as_deref().unwrap_or("Nothing was written.")));
@@ -81,7 +82,7 @@ pub fn init(init: &Init, screen: &Screen) -> Result<(), Failure> {
     let found = &choice.found;
     let accepted = choice.taken();
     let places: Vec<Value> = accepted.iter().map(|place| json!(place)).collect();
-    let rules = propose_rules(&places)?;
+    let rules = propose_rules(&places, Some(&choice))?;
     let writes = (asks || init.yes) && !found.is_empty();
     let mut next = Vec::new();
     if writes {

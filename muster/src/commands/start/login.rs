@@ -57,8 +57,6 @@ async fn settings(client: &Client) -> Result<SignInSettings, Failure> {
             .map_err(|why| Failure::new(Kind::Usage, format!("{url}/sign-in does not answer as a Muster server does ({why})"))),
         Err(failure) if failure.kind() == Kind::NotFound => Err(Failure::new(Kind::Usage, format!("{url} has no sign-in for people"))
             .then("An operator turns it on with the setting PAGE_CLIENT_ID. If you have an API token, set MUSTER_TOKEN to it.")),
-        // An old server asks for a token on each path that it does not know.
-        Err(failure) if failure.kind() == Kind::SignIn => Err(client.explain_by_version(failure).await),
         Err(failure) => Err(failure),
     }
 }

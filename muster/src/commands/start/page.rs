@@ -45,7 +45,6 @@ struct Page {
 pub async fn serve(connection: &Connection, client: Client, options: &PageOptions) -> Result<(), Failure> {
     let wrong = |why: anyhow::Error| Failure::new(Kind::Usage, format!("{why:#}"));
     client.call(Call::get("/status")).await?;
-    client.check_version().await?;
     let mut interrupts = Interrupts::catch().map_err(wrong)?;
     let listener = listen(&options.listen, Reach::ThisMachine).await.map_err(wrong)?;
     let address = listener.local_addr().map_err(|why| wrong(why.into()))?;

@@ -18,6 +18,8 @@ use crate::running::Server;
 
 /// The faults that do not show whether the event or the receiver is the cause.
 const UNCLEAR_FAULTS: [Fault; 4] = [Fault::Status(502), Fault::ClosesConnection, Fault::Slow(16), Fault::AsksToWait];
+const QUICK_FAULTS: [Fault; 2] = [Fault::Status(502), Fault::ClosesConnection];
+const SLOW_FAULTS: [Fault; 2] = [Fault::Slow(16), Fault::AsksToWait];
 const FIVE_BAD_AND_A_GOOD: [&str; 6] = ["bad-1", "bad-2", "bad-3", "bad-4", "bad-5", "good"];
 const SWEEP_EVERY_S: u64 = 60;
 
@@ -199,9 +201,47 @@ async fn a_program_that_answers_500_gets_each_new_event_and_three_repetitions_in
     assert_eq!(calls, [30, 3, 3]);
 }
 
+/// A hundred bad events, and a good one at this position.
+fn hundred_bad_and_a_good(position: usize) -> Vec<String> {
+    let mut ids = many("bad", 100);
+    ids.insert(position, "good".to_owned());
+    ids
+}
+
 #[tokio::test]
-async fn a_receiver_that_is_down_gets_three_events_in_a_sweep() {
-    for fault in UNCLEAR_FAULTS {
+async fn a_hundred_refused_events_delay_a_good_one_by_one_sweep() {
+    let in_the_middle = QUICK_FAULTS.map(|fault| (fault, 50));
+    let at_the_end = UNCLEAR_FAULTS.map(|fault| (fault, 100));
+    for (fault, position) in in_the_middle.into_iter().chain(at_the_end) {
+        let program = Program::failing("bad", fault);
+        let outbox = Outbox::with(&program, &hundred_bad_and_a_good(position)).await;
+
+        for _ in 0..2 {
+            outbox.sweep().await;
+        }
+
+        assert_eq!(program.accepted(), ["good"], "{fault:?} at {position}");
+    }
+}
+
+#[tokio::test]
+async fn a_receiver_that_fails_quickly_gets_each_event_once_and_then_three_in_a_sweep() {
+    for fault in QUICK_FAULTS {
+        let program = Program::failing("", fault);
+        let outbox = Outbox::with(&program, &many("old", 30)).await;
+
+        let mut calls = Vec::new();
+        for _ in 0..4 {
+            calls.push(outbox.sweep().await.len());
+        }
+
+        assert_eq!(calls, [3, 27, 3, 3], "{fault:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_receiver_that_fails_slowly_gets_three_events_in_a_sweep() {
+    for fault in SLOW_FAULTS {
         let program = Program::failing("", fault);
         let outbox = Outbox::with(&program, &many("old", 30)).await;
         let calls_for_each = if matches!(fault, Fault::AsksToWait) { 2 } else { 1 };
@@ -382,14 +422,26 @@ async fn events_that_are_always_refused_do_not_delay_a_new_one_on_a_stack() {
 }
 
 #[tokio::test]
-async fn a_receiver_that_is_down_gets_three_calls_a_minute_from_each_sandbox() {
-    for fault in [Fault::Status(502), Fault::ClosesConnection, Fault::Slow(16)] {
+async fn a_hundred_refused_events_delay_a_good_one_by_two_sweeps_on_a_stack() {
+    for sandboxes in 1..=SANDBOXES {
+        let program = Program::failing("bad", Fault::Status(502));
+        let mut stack = Stack::with(&program, sandboxes, &hundred_bad_and_a_good(50)).await;
+
+        stack.run_until(2 * SWEEP_EVERY_S + 1).await;
+
+        assert_eq!(program.accepted(), ["good"], "{sandboxes} sandboxes");
+    }
+}
+
+#[tokio::test]
+async fn a_receiver_that_is_down_gets_few_calls_from_each_sandbox() {
+    for (fault, calls_max) in [(Fault::Status(502), 40), (Fault::ClosesConnection, 40), (Fault::Slow(16), 3 * 3 * SANDBOXES as usize)] {
         let program = Program::failing("", fault);
         let mut stack = Stack::with(&program, SANDBOXES, &many("event", 40)).await;
 
         stack.run_until(3 * SWEEP_EVERY_S).await;
         let calls = program.take_calls().len();
-        assert!((3..=3 * 3 * SANDBOXES as usize).contains(&calls), "{fault:?}: {calls}");
+        assert!((3..=calls_max).contains(&calls), "{fault:?}: {calls}");
 
         program.repair("");
         stack.run_until(9 * SWEEP_EVERY_S).await;

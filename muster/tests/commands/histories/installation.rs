@@ -106,7 +106,6 @@ impl Installation {
         self.must_order("set_partition", partition).await;
         let adopted = self.command(Caller::Operator, "adopt --reason first").await;
         assert_eq!(adopted.code, Some(0), "{adopted:?}");
-        // `muster rules on` would need the fence, for which the database copies a table.
         self.world.set_rules(RULES).await;
     }
 

@@ -29,13 +29,8 @@ impl Olga {
         assert!(done.out.contains("muster setup --team"), "{done:?}");
         let port = ClosedPort::reserve();
         let olga = Self { checkout, public_url: format!("https://{}", port.address()), _port: port };
-        olga.set_fence(migrations::Fence::On).await;
         let server = olga.serve().await;
         (olga, server)
-    }
-
-    async fn set_fence(&self, fence: migrations::Fence) {
-        migrations::set_fence(self.checkout.journey.world.url(), &[], fence).await.expect("the database answers");
     }
 
     fn command(&self, line: &str) -> Command {
@@ -223,8 +218,6 @@ async fn a_team_that_cannot_work_is_refused_before_anything_changes() {
         olga.says(&right.replace(part, replacement), 2, cause).await;
     }
     olga.says(&format!("{right} --url {}", issuer.url), 2, "would not change the server").await;
-    olga.set_fence(migrations::Fence::Off).await;
-    olga.says(&right, 1, "--fence").await;
     assert_eq!((olga.settings(), olga.rules(), olga.checkout.journey.world.count("rule_set").await), (before, None, 0));
     server.end().await;
 }

@@ -27,6 +27,8 @@ const NAMED_MAX: usize = 12;
 /// Each old value costs one reading of its file. After this many bytes, a description shows only the new values.
 const READ_BYTES_MAX: usize = 16 * 1024 * 1024;
 
+const STAYS: &str = "(already so)";
+
 /// What one change does.
 #[derive(Default)]
 pub(super) struct Described {
@@ -56,10 +58,12 @@ impl<'b> Values<'b> {
         Self { layout, base, secrets, services, read_bytes: 0 }
     }
 
-    pub(super) fn describe(&mut self, change: &Change) -> Described {
+    /// `effective`: the part of the change that changes a file.
+    pub(super) fn describe(&mut self, change: &Change, effective: &Change) -> Described {
         let mut described = Described::default();
         for file in change.files().iter().take(NAMED_MAX) {
             let done = match (&file.content, self.base.contains_key(&file.path)) {
+                _ if effective.files().iter().all(|written| written.path != file.path) => STAYS,
                 (None, _) => "deleted",
                 (Some(_), true) => "replaced",
                 (Some(_), false) => "created",
@@ -68,7 +72,7 @@ impl<'b> Values<'b> {
         }
 
         for file in change.edits().iter().take(NAMED_MAX - described.other_lines.len()) {
-            self.add_edit(file, &mut described);
+            self.add_edit(file, !effective.edits().contains(file), &mut described);
         }
 
         let more = (change.files().len() + change.edits().len()).saturating_sub(NAMED_MAX);
@@ -78,20 +82,21 @@ impl<'b> Values<'b> {
         described
     }
 
-    fn add_edit(&mut self, file: &FileEdit, described: &mut Described) {
+    fn add_edit(&mut self, file: &FileEdit, is_idle: bool, described: &mut Described) {
         let path = &file.path;
         let edit = &shown_edit(&file.edit, self.secrets.in_file(path, &file.edit));
         let new = match &edit.action {
             Action::Set(value) => in_words(value),
             Action::Unset => NO_VALUE.to_owned(),
             Action::Add { .. } | Action::Remove { .. } => {
-                described.other_lines.push(code(&format!("{path}: {}", edits::describe(std::slice::from_ref(edit)))));
+                let line = code(&format!("{path}: {}", edits::describe(std::slice::from_ref(edit))));
+                described.other_lines.push(if is_idle { format!("{line} {STAYS}") } else { line });
                 return;
             }
         };
 
         // Two secrets read the same, so equal words do not show that the value stays.
-        let old = self.old(file).filter(|old| *old != new);
+        let old = if is_idle { Some(new.clone()) } else { self.old(file).filter(|old| *old != new) };
         let key = ChangedPlace(Some(edit)).key();
         let declared = self.services.and_then(|services| services.locate(path, &key));
         described.values.push(ChangedValue { path: path.clone(), key, old, new: Some(new), old_since: None, declared });

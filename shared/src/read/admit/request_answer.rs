@@ -44,6 +44,7 @@ impl RequestView {
             superseded_by: self.superseded_by.map(|id| id.to_string()),
             may_return: self.may_return,
             keeps_hold: self.keeps_hold,
+            ends_hold: false,
             merge_request: self.merge_request,
             binding: self.binding.map(Binding::from),
             access_exists: (self.action != Action::Change).then_some(is_in_force),

@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use edits::{Action as Edited, Edit, collide};
 use model::decide::claim::render::Members;
-use model::ids::{OperationId, PartitionKey, Principal, SubjectId};
+use model::decide::values::Kept;
+use model::ids::{BatchId, OperationId, PartitionKey, Principal, SubjectId};
 use model::request::ChangedPlace;
 use model::request::{Change, FileEdit, GrantChange, OFFBOARD_REASON, Purpose, RevokeChange, Touched, Undoing, place_of, undo};
 use model::rows::FromRow;
@@ -81,8 +82,12 @@ const LIST_LASTING_NAMES: &str = sql!(
         AND (granted.created_at <= COALESCE(expiring.settled_at, expiring.created_at) OR NOT granted.code <=> 'adopted')"
 );
 
+const READ_RENDERED_VALUES: &str = "/* changes.read_rendered_values */ \
+    SELECT operation_id, path, place, COALESCE(old_value, 'null') AS old_value, COALESCE(new_value, 'null') AS new_value \
+    FROM value_change FORCE INDEX (PRIMARY) WHERE batch_id = ? AND commit_sha IS NULL";
+
 const READ_ASKED_PLACES: &str = "/* changes.read_asked_places */ \
-    SELECT path, places FROM request_path WHERE operation_id = ? AND path NOT LIKE '/%' AND path NOT LIKE '.git/%'";
+    SELECT path, places FROM request_path WHERE operation_id = ? AND path NOT LIKE '.git/%'";
 
 #[derive(FromRow)]
 struct Row {
@@ -307,6 +312,40 @@ async fn keep_shared_entries(
         }
     }
     Ok(())
+}
+
+#[derive(FromRow)]
+struct RenderedValue {
+    operation_id: String,
+    path: String,
+    #[mysql(json)]
+    place: Option<Edit>,
+    #[mysql(json)]
+    old_value: Kept,
+    #[mysql(json)]
+    new_value: Kept,
+}
+
+/// These members of a rendered batch, each without the edits whose results its file had already.
+pub async fn without_idle_edits(store: &Store, batch: BatchId, mut members: Members) -> Result<Members, StoreError> {
+    if members.is_empty() {
+        return Ok(members);
+    }
+    let rows: Vec<RenderedValue> = store.rows(READ_RENDERED_VALUES, (batch,)).await?;
+    let mut changed: BTreeMap<(&str, &str), Vec<ChangedPlace<'_>>> = BTreeMap::new();
+    for row in rows.iter().filter(|row| !row.old_value.is_same(&row.new_value)) {
+        changed.entry((&row.operation_id, &row.path)).or_default().push(ChangedPlace(row.place.as_ref()));
+    }
+
+    for (operation, change) in &mut members {
+        let Change::Value(value) = change else { continue };
+        value.writes.edits.retain(|file| {
+            let own = place_of(file.edit.clone());
+            let places = changed.get(&(operation.as_str(), file.path.as_str()));
+            places.is_some_and(|places| places.iter().any(|place| place.touches(ChangedPlace(Some(&own)))))
+        });
+    }
+    Ok(members)
 }
 
 fn adds(file: &FileEdit) -> bool {

@@ -4,6 +4,7 @@
 
 use api::Paused;
 use model::decide::claim::outage::Trials;
+use model::decide::values::order::Mark;
 use model::freeze::Frozen;
 use model::state::Trigger;
 
@@ -36,6 +37,17 @@ pub struct Gate {
     /// The pause that holds, or else the outage.
     pub paused: Option<Paused>,
     pub frozen: Option<Frozen>,
+}
+
+impl Gate {
+    /// Whether a round may take the request of this hold.
+    pub fn is_open_for(&self, hold: &Mark) -> bool {
+        match self.takes.map(|takes| takes.claimable) {
+            Some(Claimable::All) => true,
+            Some(Claimable::DuringFreeze) => hold.passes_freeze,
+            Some(Claimable::Revokes) | None => false,
+        }
+    }
 }
 
 /// # Errors

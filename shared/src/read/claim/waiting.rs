@@ -86,12 +86,11 @@ const FIND_SECOND_CALLER: &str = "/* claim.find_second_caller */ \
         <> (SELECT COALESCE(requested_by, '') FROM merge_batch_request FORCE INDEX (idx_caller_turn) \
                 WHERE partition_key = ? AND batch_id IS NULL ORDER BY requested_by DESC LIMIT 1)";
 
-/// Leaves out the row of [`crate::compat::EDITS_MARKER`].
 const READ_PATHS_OF_WAITING: &str = sql!(
     "/* claim.read_paths_of_waiting */ \
     SELECT p.operation_id, p.path, p.places FROM JSON_TABLE(?, '$[*]' COLUMNS ( \
         operation_id {UUID} PATH '$')) AS j \
-    STRAIGHT_JOIN request_path p FORCE INDEX (PRIMARY) ON p.operation_id = j.operation_id WHERE p.path NOT LIKE '/%'"
+    STRAIGHT_JOIN request_path p FORCE INDEX (PRIMARY) ON p.operation_id = j.operation_id"
 );
 
 /// A batch that a sibling's merge has outdated does not count, so its members keep their turn.
@@ -100,8 +99,7 @@ const READ_LAST_WAS_SUSPECTS: &str = sql!(
     SELECT suspect_of IS NOT NULL OR named_requests IS NOT NULL AS was_suspects, \
            (status = {BatchStatus::Failed} AND code NOT IN ('pipeline_failed', 'failed_alone', 'target_was_red', \
                'pipeline_fails_everybody')) IS TRUE AS may_be_red, \
-           (code IN ('pipeline_failed', 'failed_alone')) IS TRUE AS failed_in_pipeline, \
-           (SELECT reduced_max_requests FROM merge_partition WHERE partition_key = ? AND reduced_until > CURRENT_TIMESTAMP(6)) AS reduced \
+           (code IN ('pipeline_failed', 'failed_alone')) IS TRUE AS failed_in_pipeline \
     FROM merge_batch FORCE INDEX (idx_partition_created) \
     WHERE partition_key = ? AND id <> ? AND NOT code <=> 'sibling_merged' ORDER BY created_at DESC, id DESC LIMIT 1"
 );
@@ -114,12 +112,10 @@ struct Earlier {
     /// The last batch has left open whether the target branch is red.
     may_be_red: bool,
     failed_in_pipeline: bool,
-    /// The lower limit after a commit that was too slow.
-    reduced: Option<usize>,
 }
 
 async fn earlier<R: Rows + Send>(rows: &mut R, partition: &PartitionKey, batch: BatchId) -> Result<Earlier, StoreError> {
-    Ok(rows.read(READ_LAST_WAS_SUSPECTS, (partition, partition, batch).into()).await?.pop().unwrap_or_default())
+    Ok(rows.read(READ_LAST_WAS_SUSPECTS, (partition, batch).into()).await?.pop().unwrap_or_default())
 }
 
 /// A row of the waiting set.
@@ -178,7 +174,7 @@ pub struct Seen {
     pub candidates: Vec<Candidate>,
     pub touched: BTreeMap<OperationId, Vec<Touched>>,
     pub chosen: Chosen,
-    /// The limits that applied. They are lower than the given ones after a commit that was too slow.
+    /// The limits that applied. They allow only one request if the round tests the pipeline.
     pub limits: ClaimLimits,
     /// Holds wait, so the round reads and takes nothing else.
     pub has_only_holds: bool,
@@ -211,7 +207,9 @@ impl Seen {
 /// The limits of the partition. `max_requests` can only lower its limit.
 pub(crate) fn claim_limits(partition: &Partition, max_requests: Option<u32>) -> ClaimLimits {
     let own = &partition.settings.limits;
-    ClaimLimits { max_requests: own.max_requests.min(max_requests.map_or(u64::MAX, u64::from)) as usize, max_bytes: own.max_bytes }
+    let lower_limits = [max_requests.map(u64::from), partition.smaller_batches.as_ref().map(|smaller| smaller.max_requests)];
+    let max_requests = lower_limits.into_iter().flatten().fold(own.max_requests, u64::min);
+    ClaimLimits { max_requests: max_requests as usize, max_bytes: own.max_bytes }
 }
 
 /// Reads the oldest requests. Some of them may have to wait for others, so it reads more if the round is not full. `batch`: the new batch.
@@ -236,7 +234,7 @@ pub(crate) async fn look<R: Rows + Send>(
         let failures = failures::read(rows, partition, 1).await?;
         tests_pipeline = is_in_doubt(failures.searches, failures.convicted.len());
     }
-    let usual_size = limits.max_requests.min(earlier.reduced.unwrap_or(usize::MAX));
+    let usual_size = limits.max_requests;
     let limits = ClaimLimits { max_requests: if tests_pipeline { 1 } else { usual_size }, ..limits };
     let turn = if earlier.was_suspects { Turn::Fresh } else { Turn::Suspects };
 

@@ -2,7 +2,6 @@
 
 mod blueprint;
 pub mod disk;
-pub mod fence;
 mod schema;
 mod server;
 

@@ -28,7 +28,7 @@ pub struct MergedGroups {
 
 const READ_HOT_ROWS: &str = "/* hot_rows.read */ \
     SELECT row_key, groups_merged, operations, group_last, group_max, merged_at \
-    FROM hot_row_stats ORDER BY merged_at DESC, row_key LIMIT ?";
+    FROM hot_row ORDER BY merged_at DESC, row_key LIMIT ?";
 
 /// The rows that were merged last, newest first.
 pub async fn hot_rows(store: &Store) -> Result<Vec<MergedGroups>, StoreError> {

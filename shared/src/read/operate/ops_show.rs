@@ -119,7 +119,7 @@ const READ_WAITING_ROW: &str = sql!(
 
 const READ_PATHS: &str = "/* ops_show.read_paths */ \
     SELECT JSON_OBJECT('path', CONVERT(path USING utf8mb4), 'deletes', deletes) FROM request_path \
-    WHERE operation_id = ? AND path NOT LIKE '/%' AND path NOT LIKE '.git/%' ORDER BY path LIMIT ?";
+    WHERE operation_id = ? AND path NOT LIKE '.git/%' ORDER BY path LIMIT ?";
 
 /// History of the access, which includes the time before and after this request.
 const READ_HISTORY: &str = sql!(

@@ -103,6 +103,7 @@ pub async fn status(store: &Store) -> Result<StatusView, StoreError> {
             paused: gate.paused,
             frozen: gate.frozen,
             failed_pipelines: failed.remove(&stored.key),
+            smaller_batches: stored.smaller_batches,
             closed_at: stored.closed_at,
             longest_wait_s,
             partition: key,

@@ -45,6 +45,7 @@ const READ_SITUATION: &str = sql!(
         'total_until', DATE_FORMAT(batch.runs_since + INTERVAL settings.total_s SECOND, {RFC_3339})) END, ",
     active_batch!(),
     ", settings.pause_reason IS NOT NULL OR settings.outage_since IS NOT NULL OR settings.freeze_windows IS NOT NULL \
+        OR (settings.reduced_until > CURRENT_TIMESTAMP(6)) IS TRUE \
     FROM merge_partition settings \
     LEFT JOIN merge_batch batch FORCE INDEX (uk_active_slot) ON batch.partition_key = settings.partition_key AND batch.active_slot = 1 \
     LEFT JOIN merge_batch_request waiting ON waiting.operation_id = ? WHERE settings.partition_key = ?"
@@ -99,7 +100,7 @@ pub async fn situation(store: &Store, partition: &str, operation: Option<&Operat
     let freeze = if operation.is_some() && !facts.is_member { stored.frozen() } else { Ok(None) };
     let is_in_freeze = matches!(freeze, Ok(Some(_)));
     let frozen = if facts.passes_freeze { None } else { freeze? };
-    Ok(Situation { paused: stored.paused(), frozen, is_in_freeze, ..facts })
+    Ok(Situation { paused: stored.paused(), frozen, is_in_freeze, smaller_batches: stored.smaller_batches, ..facts })
 }
 
 /// `None`: the request has ended, or waits for its requester.

@@ -78,7 +78,7 @@ pub struct Batch {
     pub generated_paths: Vec<String>,
     infra_attempts: u64,
     infra_attempts_max: u64,
-    unfinished_fails: bool,
+    unfinished_runs: u64,
     sibling_merged: bool,
     job_retries: u64,
     /// After this many convictions in a row, without a success between them, the pipeline counts as broken.
@@ -119,7 +119,7 @@ impl Batch {
             failing: self.fail_code.is_some(),
             infra_attempts: self.infra_attempts,
             infra_attempts_max: self.infra_attempts_max,
-            unfinished_fails: self.unfinished_fails,
+            unfinished_runs: self.unfinished_runs,
             sibling_merged: self.sibling_merged,
             overdue: [Overdue::NotStarted, Overdue::NoProgress, Overdue::Total].into_iter().find(|limit| *limit as usize == self.overdue),
             merge_attempt_age_s: self.merge_attempt_age_s,
@@ -154,9 +154,9 @@ const READ_BATCH: &str = sql!(
            COALESCE(p.labels, '[]') AS labels, COALESCE(p.reviewers, '[]') AS reviewers, \
            COALESCE(p.generated_paths, '[]') AS generated_paths, COALESCE(p.secret_patterns, '{}') AS secrets, \
            p.job_retries, p.convictions, p.outage_since IS NOT NULL AS is_trial, p.log_lines, \
-           claimed.members, claimed.infra_attempts, claimed.unfinished_fails, claimed.lone_failures \
+           claimed.members, claimed.infra_attempts, claimed.unfinished_runs, claimed.lone_failures \
     FROM (SELECT COUNT(*) AS members, CAST(COALESCE(MAX(infra_attempts), 0) AS UNSIGNED) AS infra_attempts, \
-        CAST(COALESCE(MIN(unfinished_fails), 0) AS UNSIGNED) AS unfinished_fails, \
+        CAST(COALESCE(MAX(unfinished_runs), 0) AS UNSIGNED) AS unfinished_runs, \
         CAST(COALESCE(MAX(lone_failures), 0) AS UNSIGNED) AS lone_failures FROM merge_batch_request WHERE batch_id = ?) claimed \
     CROSS JOIN merge_batch b JOIN merge_partition p ON p.partition_key = b.partition_key WHERE b.id = ?"
 );

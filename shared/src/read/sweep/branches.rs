@@ -29,8 +29,6 @@ pub struct Position {
     pub failing_since: Option<Moment>,
     pub skipped_at: Option<Moment>,
     pub lost_after: Option<String>,
-    /// 0.4.0 has skipped files, or has left a read unfinished. No row of `unread_work` stands for them yet.
-    pub has_skipped_files: bool,
     /// The database's clock.
     pub now: Moment,
 }
@@ -64,8 +62,7 @@ const LIST_FOLLOWED: &str = "/* branches.list_followed */ SELECT project, MAX(pr
 
 const READ_POSITION: &str = "/* branches.read_position */ \
     SELECT head_sha, last_number, read_at, swept_at, COALESCE(leased_until > CURRENT_TIMESTAMP(6), 0) AS is_leased, failures, skipped_at, \
-        failing_since, lost_after, (NOT (skipped_at <=> covered_skip_at) OR begun_heads <> '') AS has_skipped_files, \
-        CURRENT_TIMESTAMP(6) AS now \
+        failing_since, lost_after, CURRENT_TIMESTAMP(6) AS now \
     FROM branch_position WHERE project = ? AND target_branch = ?";
 
 const FIND_COMMIT: &str = "/* branches.find_commit */ \
@@ -87,14 +84,11 @@ const LIST_RECENT_BATCHES: &str = sql!(
         AND settings.project = ? AND settings.target_branch = ?"
 );
 
-/// 0.4.0 stores a commit without its batch.
 const LIST_UNSETTLED_BATCHES: &str = sql!(
     "/* branches.list_unsettled_batches */ SELECT batch.id FROM merge_batch batch FORCE INDEX (idx_status_updated) \
     WHERE batch.status IN ({BatchStatus::Running}, {BatchStatus::Blocked}) \
-        AND (EXISTS (SELECT 1 FROM branch_commit brought FORCE INDEX (idx_commit_batch) \
-                WHERE brought.batch_id = batch.id AND brought.project = ? AND brought.target_branch = ?) \
-            OR EXISTS (SELECT 1 FROM branch_commit seen FORCE INDEX (idx_branch_commit) \
-                WHERE seen.commit_sha = batch.head_sha AND seen.project = ? AND seen.target_branch = ?))"
+        AND EXISTS (SELECT 1 FROM branch_commit brought FORCE INDEX (idx_commit_batch) \
+            WHERE brought.batch_id = batch.id AND brought.project = ? AND brought.target_branch = ?)"
 );
 
 const READ_STATUSES: &str = "/* branches.read_statuses */ SELECT batch.id, batch.status \
@@ -140,7 +134,7 @@ pub async fn recent_batches(store: &Store, project: &str, branch: &str, since: M
 
 /// The active batches that the stored commits bring to the branch.
 pub async fn unsettled_batches(store: &Store, project: &str, branch: &str) -> Result<Vec<BatchId>, StoreError> {
-    store.rows(LIST_UNSETTLED_BATCHES, (project, branch, project, branch)).await
+    store.rows(LIST_UNSETTLED_BATCHES, (project, branch)).await
 }
 
 pub async fn statuses(store: &Store, batches: &BTreeSet<BatchId>) -> Result<Vec<(BatchId, BatchStatus)>, StoreError> {

@@ -58,7 +58,8 @@ const LIST_OF_PERSON: &str = sql!(
 
 const LIST_OPEN: &str = sql!(
     "/* obsolete_proposals.list_open */ SELECT proposal_id, partition_key, target_key, subject_id, folded_requester, rule_name, needed, \
-    principal, requester FROM proposal FORCE INDEX (idx_proposal_deadline) WHERE status = {ProposalStatus::Open}"
+    principal, requester, JSON_CONTAINS(content, 'true', '$.is_operator') IS TRUE AS is_operator \
+    FROM proposal FORCE INDEX (idx_proposal_deadline) WHERE status = {ProposalStatus::Open}"
 );
 
 #[derive(Debug, FromRow)]
@@ -72,6 +73,8 @@ pub struct OpenProposal {
     pub needed: u8,
     pub principal: Principal,
     pub requester: Option<SubjectId>,
+    /// Of the sender.
+    pub is_operator: bool,
 }
 
 /// For a dry run, whose order has not made them obsolete, and for `doctor`.

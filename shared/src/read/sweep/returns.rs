@@ -37,7 +37,7 @@ const FIND_NEXT_PASS: &str = "/* returns.find_next_pass */ SELECT created_at FRO
 const LIST_DUE_RETURNS: &str = sql!(
     "/* returns.list_due_returns */ \
     SELECT due.operation_id, request.subject_id, request.target_key, request.status, request.code, binding.version, content.content, \
-        CURRENT_TIMESTAMP(6) AS now, request.settled_at < CURRENT_TIMESTAMP(6) - INTERVAL 1 DAY AS is_old \
+        CURRENT_TIMESTAMP(6) AS now \
     FROM due_return due STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = due.operation_id \
     LEFT JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = request.subject_id AND binding.target_key = request.target_key \
         AND binding.operation_id = due.operation_id \
@@ -87,8 +87,6 @@ pub struct DueReturn {
     code: Option<String>,
     /// Of the access. `None`: it has a newer request.
     pub version: Option<u64>,
-    /// No sweep of this release has run for a day. Release 0.5.0 does not note a person's revoke, so the role may be unwanted.
-    pub is_old: bool,
     content: Option<String>,
     now: Moment,
 }

@@ -132,8 +132,7 @@ impl ShownRow {
             url: self.check_url.clone(),
             commit: self.result_sha.clone(),
             since: self.since.to_rfc3339(),
-            // Release 0.2.0 leaves the names when it stores a result.
-            found_checks: if self.result_sha.is_none() { self.found_checks.clone() } else { None },
+            found_checks: self.found_checks.clone(),
             had_failed: self.had_failed,
         }
     }

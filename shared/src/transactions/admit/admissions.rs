@@ -7,7 +7,7 @@ use std::time::Instant;
 use model::ids::TargetKey;
 use model::state::Action;
 
-use super::{Admit, AdmitOutcome, MEMBERS_MAX, Member, Terms, access_of, with_earlier_refusals};
+use super::{Admit, AdmitOutcome, MEMBERS_MAX, Member, Terms, topics_of, with_earlier_refusals};
 use crate::error::StoreError;
 use crate::hot_row::{Drawn, Groups, Limits, Rows, Unanswered, Work};
 use crate::store::Store;
@@ -42,7 +42,7 @@ pub async fn admit_or_rehearse(store: &Store, members: &[Member], terms: Terms, 
     parts.reverse();
     while let Some(part) = parts.pop() {
         let is_refused = |at: usize| terms.is_one_call && !answers[at].as_ref().is_ok_and(AdmitOutcome::is_recorded);
-        let positions = with_earlier_refusals(&part, |at| access_of(&members[at].request), is_refused);
+        let positions = with_earlier_refusals(&part, |at| topics_of(&members[at].request), is_refused);
         let transaction: Vec<Member> = positions.iter().map(|at| members[*at].clone()).collect();
         let admit = Admit { members: &transaction, terms, has_seen_rules: store.has_seen_rules() };
 

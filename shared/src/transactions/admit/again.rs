@@ -6,8 +6,8 @@
 
 use std::sync::atomic::AtomicBool;
 
+use model::decide::values::order::Mark;
 use model::decide::values::order::replacing::{Returns, returns};
-use model::decide::values::order::{Mark, complete_marks};
 use model::ids::{OperationId, RequestKey, SubjectId};
 use model::request::{Change, OrderOptions, Request};
 use model::rows::FromRow;
@@ -93,7 +93,7 @@ impl Guarded for SendAgain {
     type Outcome = SendAgainOutcome;
 
     async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<SendAgainOutcome> {
-        let all = complete_marks(tx.look_one(READ_MARKS_BESIDE, (json!(self.replaced).to_string(),)).await?)?;
+        let all: Vec<Mark> = tx.look_one(READ_MARKS_BESIDE, (json!(self.replaced).to_string(),)).await?;
         let Returns { ended, next } = returns(&self.replaced, &all);
 
         if let Some(marks) = next {

@@ -55,6 +55,11 @@ pub(super) fn clear(member: &Member, state: &StoredState, now: Moment) -> Result
     }
     let asked = JudgedRequest { request, now, persons: &state.persons };
     let rule = set.rules.judge(&identity, &asked).map_err(|reason| AdmitOutcome::NotAllowed { reason })?;
+    if request.action == Action::Grant
+        && let Some(reason) = set.missed_target(rule, request.target.as_str())
+    {
+        return Err(AdmitOutcome::NotAllowed { reason });
+    }
     if request.action == Action::Revoke || rule.needed() == 0 {
         return Ok(Clearing::Enters(Cleared { requester, clearance: Some(rule.clearance(&set.commit_sha, Vec::new())) }));
     }

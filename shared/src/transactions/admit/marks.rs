@@ -111,7 +111,6 @@ impl Marks {
                 new_values: values::asked(change.writes(), path, places.as_deref().unwrap_or_default(), patterns),
                 places,
                 terms,
-                content: None,
                 sequence: request.sequence,
                 is_inherited: false,
                 is_of_place: request.order.sequence_of_place,

@@ -11,7 +11,6 @@ use std::collections::BTreeSet;
 use std::sync::atomic::AtomicBool;
 
 use model::decide::access::belongs::named_ids;
-use model::decide::values::order::complete_marks;
 use model::ids::{OperationId, PartitionKey, Principal, ProposalId, SubjectId, TargetKey};
 use model::no_target::{NO_TARGET, partition_in};
 use model::rows::FromRow;
@@ -53,6 +52,14 @@ struct KeyRow {
 impl KeyRow {
     fn known_key(self) -> Result<KnownKey, StoreError> {
         let payload_hash = self.payload_hash.try_into().map_err(|_| StoreError::corrupt("a payload hash that is not 32 bytes long"))?;
+        if let Some(text) = self.refusal
+            && !self.has_own_request
+        {
+            // A newer release may have stored a refusal that this one does not know. The request stays refused.
+            let refusal = serde_json::from_str(&text).unwrap_or(AdmitOutcome::Preempted);
+            return Ok(KnownKey { payload_hash, answer: FirstAnswer::Refusal(Box::new(refusal)) });
+        }
+
         let answer = match (self.operation_id, self.status, self.created_at, self.proposal_id) {
             (Some(operation), Some(status), Some(created_at), _) => FirstAnswer::Request(Admission {
                 withdraw_requested: self.withdraw_requested,
@@ -61,11 +68,7 @@ impl KeyRow {
             (.., Some(proposal)) => FirstAnswer::Proposal(proposal),
             _ => return Err(StoreError::corrupt("an idempotency key without an answer")),
         };
-
-        // A newer release may have stored a refusal that this one does not know. The item is overtaken all the same.
-        let stored = if self.has_own_request { None } else { self.refusal };
-        let refusal = stored.map(|text| serde_json::from_str(&text).unwrap_or(AdmitOutcome::Preempted));
-        Ok(KnownKey { payload_hash, answer, refusal })
+        Ok(KnownKey { payload_hash, answer })
     }
 }
 
@@ -135,7 +138,7 @@ async fn read(tx: &mut Tx<'_>, members: &[Member], names: &[Names], has_seen_rul
     let mut answers = look_with_rights(tx, trip, open_proposals, members, &targets, &mut state).await?;
 
     let numbers = Numbers::of(answers.take_if_asked(numbers)?);
-    state.marks = Marks::of(complete_marks(answers.take_if_asked(marks)?)?, numbers);
+    state.marks = Marks::of(answers.take_if_asked(marks)?, numbers);
     state.spellings = Spellings::of(answers.take(spellings)?);
     targets::add(answers.take(target_rows)?, &mut state)?;
     for (principal, partition, last_turn, waiting) in answers.take(backlogs)? {

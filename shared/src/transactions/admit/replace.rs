@@ -6,8 +6,8 @@ mod grants;
 
 use std::collections::BTreeMap;
 
+use model::decide::values::order::Mark;
 use model::decide::values::order::replacing::{self, Marked};
-use model::decide::values::order::{Mark, complete_marks};
 use model::ids::{OperationId, Principal};
 use model::state::{Action, OperationStatus};
 use mysql_async::Params;
@@ -120,7 +120,7 @@ impl Guarded for ReplaceWaiting {
     type Outcome = ReplaceWaitingOutcome;
 
     async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<ReplaceWaitingOutcome> {
-        let all = complete_marks(tx.look_one(READ_MARKS_BESIDE, (json!(self.operations).to_string(),)).await?)?;
+        let all: Vec<Mark> = tx.look_one(READ_MARKS_BESIDE, (json!(self.operations).to_string(),)).await?;
         let mut pairs = replacing::waiting(&all);
         pairs.retain(|(old, _)| self.operations.contains(&old[0].operation_id));
         pairs.truncate(CHUNK);

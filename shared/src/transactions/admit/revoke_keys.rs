@@ -1,5 +1,5 @@
 //! A caller's revoke that makes no request: it meets another revoke, or it only ends a proposal. Its key is stored with that answer.
-//! Otherwise a repeated call would end a newer access or proposal. The same table has the keys of [overtaken](super::overtaken) items.
+//! Otherwise a repeated call would end a newer access or proposal. The same table has the keys of [refusals](super::refusals).
 //!
 //! Guards: the key is new, the access of a met revoke is as read, and that revoke is not being withdrawn.
 
@@ -97,7 +97,7 @@ impl RevokeKeys {
             return refusal;
         }
         if let AdmitOutcome::RevokedProposal { proposal } = &refusal {
-            self.add_key(member, &FirstAnswer::Proposal(proposal.clone()), None);
+            self.add_key(member, Some(&FirstAnswer::Proposal(proposal.clone())), None);
             return refusal;
         }
 
@@ -119,12 +119,12 @@ impl RevokeKeys {
             self.read_accesses.insert((member.request.subject.clone(), member.request.target.clone()), (version, holder.clone()));
         }
         self.met.insert(holder.clone());
-        self.add_key(member, &FirstAnswer::Request(admission.clone()), None);
+        self.add_key(member, Some(&FirstAnswer::Request(admission.clone())), None);
         AdmitOutcome::Replayed(admission)
     }
 
-    /// The row names the request of the later item, so the purge keeps it as long as the key of that item.
-    pub fn add_overtaken(&mut self, member: &Member, later: &FirstAnswer, refusal: String) {
+    /// `later`: the answer of the item that has overtaken it. The row names its request, so the purge keeps both keys equally long.
+    pub fn add_refusal(&mut self, member: &Member, later: Option<&FirstAnswer>, refusal: String) {
         self.add_key(member, later, Some(refusal));
     }
 
@@ -133,10 +133,11 @@ impl RevokeKeys {
         self.new_keys.contains_key(&(member.principal.clone(), member.key.clone()))
     }
 
-    fn add_key(&mut self, member: &Member, answer: &FirstAnswer, refusal: Option<String>) {
+    fn add_key(&mut self, member: &Member, answer: Option<&FirstAnswer>, refusal: Option<String>) {
         let (operation, proposal) = match answer {
-            FirstAnswer::Request(admission) => (Some(&admission.operation), None),
-            FirstAnswer::Proposal(proposal) => (None, Some(proposal)),
+            Some(FirstAnswer::Request(admission)) => (Some(&admission.operation), None),
+            Some(FirstAnswer::Proposal(proposal)) => (None, Some(proposal)),
+            Some(FirstAnswer::Refusal(_)) | None => (None, None),
         };
         let Member { principal, key, request, .. } = member;
         let row: Params = (principal, key, request.payload_hash().to_vec(), &request.subject, operation, proposal, refusal).into();

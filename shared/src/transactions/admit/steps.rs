@@ -10,9 +10,9 @@
 //! sent again is admitted once (I4), and an access has one row (I5).
 //!
 //! Guards: the idempotency keys and new names are new, the accesses are as read, the targets have seats, targets and partitions are as
-//! read. Refusals: each member has an outcome of its own; a refused member stores no key, unless it is [`overtaken`]. Locks, in house order: proposals, marks, new rows, the
-//! members' accesses, targets (exclusive to take a seat, otherwise shared), the lock-out gate (shared). An admission never locks
-//! the gate of its partition.
+//! read. Refusals: each member has an outcome of its own; [`refusals`] says which of them store their key.
+//! Locks, in house order: proposals, marks, new rows, the members' accesses, targets (exclusive to take a seat, otherwise shared),
+//! the lock-out gate (shared). An admission never locks the gate of its partition.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,10 +24,10 @@ use super::adopt::{self, TAKE_ADOPTED_SEATS};
 use super::clearing::{Clearing, clear};
 use super::decide::{Admitted, checked, enter, ordered, propose};
 use super::spelled::{self, first_spellings};
-use super::stored_state::{FirstAnswer, KnownKey, StoredState};
+use super::stored_state::{FirstAnswer, StoredState};
 use super::write::{self, Beside};
 use super::{
-    Admission, Admit, AdmitOutcome, Member, Terms, bindings, due_return, kept, linked, lockouts, overtaken, proposing, read, replace,
+    Admission, Admit, AdmitOutcome, Member, Terms, bindings, due_return, kept, linked, lockouts, proposing, read, refusals, replace,
     revoke_keys,
 };
 use crate::error::StoreError;
@@ -79,9 +79,7 @@ impl Guarded for Admit<'_> {
         state.revoke_keys = revoke_keys::read(tx, &members, &state).await?;
         let Decided { mut answers, admitted } = decide(&members, &mut state, self.terms)?;
         let prevented_returns = due_return::prevent(tx, &members, &answers, &state.revoke_keys.met).await?;
-        if self.terms.is_one_call {
-            overtaken::keep_refusals(&members, &mut answers, &mut state)?;
-        }
+        refusals::keep(&members, &mut answers, &mut state, self.terms)?;
         if tx.is_resumed() {
             // The earlier COMMIT may still take effect, so only outcomes that are stored are certain.
             answers.iter_mut().filter(|answer| !answer.is_recorded()).for_each(|answer| *answer = AdmitOutcome::Unknown);
@@ -102,6 +100,7 @@ impl Guarded for Admit<'_> {
 
     fn outcome_name(answers: &Vec<AdmitOutcome>) -> &'static str {
         match &answers[..] {
+            [AdmitOutcome::Kept { refusal, .. }] => refusal.name(),
             [one] => one.name(),
             _ if answers.iter().any(|one| matches!(one, AdmitOutcome::Admitted(_))) => "admitted",
             _ => "none_admitted",
@@ -124,9 +123,6 @@ pub(super) fn decide<'m>(members: &'m [Member], state: &mut StoredState, terms: 
     for (at, member) in members.iter().enumerate() {
         let key = (member.principal.as_str(), member.key.as_str());
         let earlier = match (state.known.get(&at), keys.get(&key)) {
-            (Some(KnownKey { payload_hash, refusal: Some(refusal), .. }), _) if *payload_hash == member.request.payload_hash() => {
-                Some(AdmitOutcome::Overtaken { refusal: Box::new(refusal.clone()), is_duplicate: true })
-            }
             (Some(known), _) => Some(repeated(member, &known.payload_hash, known.answer.clone())),
             (None, Some((twin, first))) => Some(repeated(member, &twin.request.payload_hash(), first.clone())),
             (None, None) => proposing::repeated(member, state),
@@ -172,6 +168,8 @@ fn repeated(member: &Member, payload_hash: &[u8; 32], first: FirstAnswer) -> Adm
         FirstAnswer::Request(admission) => AdmitOutcome::Replayed(admission),
         FirstAnswer::Proposal(proposal) if is_reused => AdmitOutcome::KeyOfProposal { proposal },
         FirstAnswer::Proposal(proposal) => AdmitOutcome::RevokedProposal { proposal },
+        FirstAnswer::Refusal(_) if is_reused => AdmitOutcome::KeyOfRefusal,
+        FirstAnswer::Refusal(refusal) => AdmitOutcome::Kept { refusal, is_duplicate: true },
     }
 }
 

@@ -108,8 +108,6 @@ pub(super) struct Backlog {
 pub(super) struct KnownKey {
     pub payload_hash: [u8; 32],
     pub answer: FirstAnswer,
-    /// The first answer of an overtaken item. `answer` is then that of the later item.
-    pub refusal: Option<AdmitOutcome>,
 }
 
 /// What the first call with an idempotency key has got.
@@ -117,8 +115,9 @@ pub(super) struct KnownKey {
 pub(super) enum FirstAnswer {
     /// Its own request, or the revoke that it has met.
     Request(Admission),
-    /// The proposal that its revoke has ended, or that has overtaken it.
+    /// The proposal that its revoke has ended.
     Proposal(ProposalId),
+    Refusal(Box<AdmitOutcome>),
 }
 
 #[derive(Debug)]

@@ -1,5 +1,6 @@
 //! Pauses or resumes the rounds of a partition. A running batch is settled during a pause, too. A pause for a fault publishes
-//! `partition.paused`. `Resumed` also ends an outage of the pipeline ([`super::note_outage`]).
+//! `partition.paused`. `Resumed` also ends an outage of the pipeline ([`super::note_outage`]), and the smaller batches
+//! after a slow commit.
 //!
 //! Guards: the row is in the version read under the gate; an operator's pause does not replace one that reports a fault.
 //! Refusals: `UnknownPartition`, `UntilInThePast`.
@@ -78,6 +79,9 @@ const SET_READ_PAUSE: &str = sql!(
     WHERE partition_key = ? AND version = ?"
 );
 
+const END_SMALLER_BATCHES: &str = "/* pause.end_smaller_batches_of_locked_partition */ \
+    UPDATE merge_partition SET reduced_max_requests = NULL, reduced_until = NULL, version = version + 1 WHERE partition_key = ?";
+
 impl Guarded for Pause {
     const NAME: &'static str = "pause";
     type Outcome = PauseOutcome;
@@ -107,6 +111,9 @@ impl Guarded for Pause {
         let columns =
             (reason, by, until.map(Moment::to_sql), spares_revokes, self.cause().map(PauseCause::name), &self.partition, now.version);
         tx.write_exactly(1, SET_READ_PAUSE, columns).await?; // The row has been locked since it was read.
+        if self.rounds == Rounds::Resumed && now.smaller_batches.is_some() {
+            tx.write_exactly(1, END_SMALLER_BATCHES, (&self.partition,)).await?;
+        }
         if let Some(outage) = &now.outage
             && self.rounds == Rounds::Resumed
         {
@@ -141,7 +148,7 @@ pub(super) async fn written_partition(tx: &mut Tx<'_>, key: &PartitionKey) -> Re
 impl Pause {
     fn is_so_already(&self, now: &Partition) -> bool {
         match (self.rounds, &now.pause) {
-            (Rounds::Resumed, pause) => pause.is_none() && now.outage.is_none(),
+            (Rounds::Resumed, pause) => pause.is_none() && now.outage.is_none() && now.smaller_batches.is_none(),
             (Rounds::ResumedUnlessFault, None) => true,
             (Rounds::ResumedUnlessFault, Some(pause)) => pause.cause.is_fault(),
             (Rounds::PausedAtLeast { until, spares_revokes }, _) => is_covered(now, until, spares_revokes),

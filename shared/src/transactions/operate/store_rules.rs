@@ -63,9 +63,8 @@ const RAISE_READ_PARTITION: &str = "/* store_rules.raise_read_partition */ \
 const INSERT_ABSENT_RULES: &str = "/* store_rules.insert_absent_rules */ \
     INSERT INTO rule_set (commit_sha, blob_id, content, partition_key) VALUES (?, ?, ?, ?)";
 
-/// Releases up to 0.5.0 store a second copy in `full_content`. It names persons, so it must go with the rules that it copies.
 const REPLACE_READ_RULES: &str = "/* store_rules.replace_read_rules */ \
-    UPDATE rule_set SET commit_sha = ?, blob_id = ?, content = ?, full_blob_id = NULL, newer_blob_id = NULL, full_content = NULL, \
+    UPDATE rule_set SET commit_sha = ?, blob_id = ?, content = ?, \
         confirmed_at = CURRENT_TIMESTAMP(6), problem = NULL, version = version + 1 \
     WHERE partition_key = ? AND version = ?";
 

@@ -72,15 +72,18 @@ pub struct Written<R> {
     pub answers: Answers,
 }
 
-/// Locks as [`lock_gate_of`] does. In the same trip it writes the batch and reads. `None`: no such batch.
+/// Locks as [`lock_gate_of`] does. In the same trip it writes and reads. The last write is the guarded one of the batch.
+/// `None`: no such batch.
 pub async fn lock_and_write<R>(
     tx: &mut Tx<'_>,
     batch: BatchId,
-    write: Statement,
+    writes: impl IntoIterator<Item = Statement>,
     add_reads: impl FnOnce(&mut Trip) -> R,
 ) -> Result<Option<Written<R>>, StoreError> {
     let add_further = |trip: &mut Trip| {
-        trip.write(write);
+        for write in writes {
+            trip.write(write);
+        }
         let changed = trip.read::<i64>(COUNT_CHANGED, ());
         (changed, add_reads(trip))
     };

@@ -4,10 +4,11 @@
 //! Refusals: `Preempted`, `UnknownBatch`.
 //! Locks, in house order: gate, batch, waiting rows, operations, bindings, histories, outbox, targets.
 
+use model::codes::ROUND_DIED;
 use model::decide::settle::bisect::{Members, is_cleared};
 use model::decide::settle::settlement::{
-    FAILED_ALONE, FAILS_EVERYBODY, MEMBER_WITHDRAWN, MERGE_UNCERTAIN_S, PIPELINE_FAILED, SIBLING_MERGED, TARGET_CHANGED, TARGET_RED,
-    TARGET_REWRITTEN, VALUE_REPLACED,
+    FAILED_ALONE, FAILS_EVERYBODY, MEMBER_WITHDRAWN, MERGE_UNCERTAIN_S, SIBLING_MERGED, TARGET_CHANGED, TARGET_RED, TARGET_REWRITTEN,
+    VALUE_REPLACED,
 };
 use model::decide::values::order::HELD;
 use model::ids::{BatchId, OperationId};
@@ -38,8 +39,11 @@ const FAIL_FAILING_BATCH: &str = sql!(
       AND (merge_attempt_at IS NULL OR merge_attempt_at <= CURRENT_TIMESTAMP(6) - INTERVAL ? SECOND)"
 );
 
-/// Code of a batch whose commit took the forge too long.
+/// Code of a large batch whose commit took the forge too long. Smaller batches follow.
 pub const COMMIT_TOO_SLOW: &str = "commit_too_slow";
+
+/// Code of a batch whose commit was cut off, so that only Git has its branch.
+pub const COMMIT_UNFINISHED: &str = "commit_unfinished";
 
 /// The limit ends by itself, because a forge may be slow only for a short time.
 const REDUCE_BATCHES: &str = "/* fail.reduce_batches */ \
@@ -60,11 +64,10 @@ const COUNT_LONE_FAILURE: &str = "/* fail.count_lone_failure */ \
     SET claimed.lone_failures = claimed.lone_failures + 1, claimed.version = claimed.version + 1 \
     WHERE claimed.batch_id = ?";
 
-/// The other causes get their attempts again. Otherwise one conflict would block the search.
 const NOTE_UNFINISHED: &str = "/* fail.note_unfinished */ \
     UPDATE JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS asked \
     STRAIGHT_JOIN merge_batch_request claimed FORCE INDEX (PRIMARY) ON claimed.id = asked.id \
-    SET claimed.unfinished_fails = 1, claimed.infra_attempts = 0, claimed.version = claimed.version + 1 \
+    SET claimed.unfinished_runs = claimed.unfinished_runs + 1, claimed.version = claimed.version + 1 \
     WHERE claimed.batch_id = ?";
 
 const NOTE_RED_TARGET: &str = "/* fail.note_red_target */ \
@@ -100,6 +103,7 @@ pub const FORGE_CODES: [&str; 2] = ["commit_refused", "forge_refused"];
 /// Message for each of several members, because the cause may be another member.
 const REFUSED_TOGETHER: &str = "the forge refused the batch because of one of its requests; smaller batches find out which one";
 const FAILED_TOGETHER: &str = "the pipeline of the batch failed, maybe because of another request; smaller batches find out which one";
+const DIED_TOGETHER: &str = "the process ended while it rendered the batch, maybe because of another request; smaller batches follow";
 const NAMED_BY_ERRORS: &str = "the errors of the pipeline name a file of this request, so Muster tries it alone";
 
 /// Why a batch ends as FAILED, for the records of its members.
@@ -131,20 +135,28 @@ pub(super) async fn end_members(
     let mut writes = if is_too_slow { vec![(REDUCE_BATCHES, (ends.len().div_ceil(2), &batch.partition).into())] } else { Vec::new() };
     let next_tries = verdict.next_tries(batch.id, &ends);
     let goes_on = !next_tries.is_empty()
-        || matches!(reason.code.as_deref(), Some(TARGET_RED | HELD | MEMBER_WITHDRAWN | VALUE_REPLACED | FILE_UNREAD | FAILS_EVERYBODY));
+        || matches!(
+            reason.code.as_deref(),
+            Some(TARGET_RED | HELD | MEMBER_WITHDRAWN | VALUE_REPLACED | FILE_UNREAD | FAILS_EVERYBODY | COMMIT_UNFINISHED)
+        );
     writes.extend(next_tries);
-    if row.is_unfinished && matches!(reason.code.as_deref(), Some(PIPELINE_FAILED | FAILED_ALONE | FAILS_EVERYBODY)) {
+    if row.is_unfinished {
         let rows = ends.iter().map(|end| end.member.waiting_row);
         writes.extend(in_chunks(NOTE_UNFINISHED, rows, |rows| (rows, batch.id), Some(EXPECT_CHANGED)));
     }
-    if reason.cause == FailCause::Content && ends.len() == 1 {
+    // A request that hangs alone gets more runs before it is blamed. The other suspects do not wait for those.
+    let explains_search = reason.cause == FailCause::Content || row.is_unfinished;
+    if explains_search && ends.len() == 1 {
         writes.extend(end_search(tx, &row).await?);
     }
-    if ((is_outdated || is_too_slow) && waits) || goes_on || ends.iter().any(leaves_suspect) || others_wait(partition, reason.cause) {
+    // Without runners, a pipeline can end within seconds. The schedule then spaces the runs, so that a short outage blames no request.
+    let search_goes_on = !row.is_unfinished && (ends.iter().any(leaves_suspect) || others_wait(partition, reason.cause));
+    if ((is_outdated || is_too_slow) && waits) || goes_on || search_goes_on {
         // The waiting requests do not wait for the schedule, nor does a change that is to be rendered on the branch's new head.
         effects.push(Effect::on_batch(kind::START_ROUND, &batch));
     }
-    let ended = members::end(tx, &batch, by, ends, OfBatch { writes, effects, ..OfBatch::default() }).await?;
+    let ended =
+        members::end(tx, &batch, by, ends, OfBatch { writes, effects, is_unfinished: row.is_unfinished, ..OfBatch::default() }).await?;
     ended.commit_or_rerun(SettleOutcome::Settled, SettleOutcome::Preempted { status: row.status })
 }
 
@@ -192,6 +204,7 @@ impl Verdict<'_> {
         let is_one_of_many = self.members.grants + self.members.revokes > 1;
         let evidence = match code.as_deref() {
             Some(code) if is_one_of_many && FORGE_CODES.contains(&code) => Some(REFUSED_TOGETHER.to_owned()),
+            Some(ROUND_DIED) if is_one_of_many => Some(DIED_TOGETHER.to_owned()),
             _ if is_named && self.reason.cause == FailCause::Content => Some(NAMED_BY_ERRORS.to_owned()),
             _ if is_one_of_many && self.reason.cause == FailCause::Content => Some(FAILED_TOGETHER.to_owned()),
             _ => self.reason.evidence.clone(),

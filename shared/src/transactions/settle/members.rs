@@ -23,7 +23,7 @@ use crate::packet::{EXPECT_CHANGED, EXPECT_KEPT, Statement, in_chunks};
 use crate::sql::sql;
 use crate::transactions::deliveries::clip;
 use crate::transactions::seats;
-use crate::transactions::settle::fail::COMMIT_TOO_SLOW;
+use crate::transactions::settle::fail::{COMMIT_TOO_SLOW, COMMIT_UNFINISHED};
 use crate::tx::{Ended, RowsOf, Trip, Tx};
 use bindings::move_bindings;
 pub(super) use bindings::{HistoryEntry, record_history, renew};
@@ -196,6 +196,8 @@ pub struct OfBatch<'i> {
     /// Members that stay in the batch with nothing to change.
     pub idle: &'i [Idle],
     pub effects: Vec<Effect>,
+    /// Its pipeline did not finish. Such runs have their own count.
+    pub is_unfinished: bool,
 }
 
 /// Ends the claims of the given members, and with them the transaction. `batch` is the batch after its own guarded write. A guard is
@@ -205,13 +207,13 @@ pub async fn end(
     batch: &CausingBatch,
     actor: &str,
     ends: Vec<MemberEnd>,
-    OfBatch { mut writes, idle, mut effects }: OfBatch<'_>,
+    OfBatch { mut writes, idle, mut effects, is_unfinished }: OfBatch<'_>,
 ) -> Result<Ended, StoreError> {
     // An expelled member was never in the commit. Its membership keeps that outcome, also if the request is merged later.
     let expelled: BTreeSet<OperationId> =
         ends.iter().filter(|end| end.outcome == MemberOutcome::Expelled).map(|end| end.member.operation.clone()).collect();
     let mut ends: Vec<MemberEnd> = ends.into_iter().map(count_expiry_rejections).collect();
-    writes.extend(leave_rows(batch.id, &ends));
+    writes.extend(leave_rows(batch.id, &ends, is_unfinished));
     // Within a table in ascending order of the key: operations first, then bindings.
     ends.sort_by(|a, b| a.member.operation.cmp(&b.member.operation));
     writes.extend(in_chunks(MOVE_BATCHED_OPERATIONS, ends.iter().map(operation_row), |rows| (rows, batch.id), Some(EXPECT_CHANGED)));
@@ -241,28 +243,21 @@ fn operation_row(end: &MemberEnd) -> Value {
     json!({ "operation": end.member.operation, "version": end.member.version, "status": to.code(), "code": end.code, "message": message })
 }
 
+/// Halving ends by itself. A hold, a correction, a push of another writer, a red target branch, a trial and another member's error are no
+/// faults. So none uses up an attempt.
+fn uses_attempt(code: Option<&str>) -> bool {
+    let is_correction = matches!(code, Some(HELD | MEMBER_WITHDRAWN | VALUE_REPLACED));
+    let is_of_others = matches!(code, Some(TARGET_MOVED | SIBLING_MERGED | TARGET_RED | PIPELINE_FAILED | FAILS_EVERYBODY));
+    let is_of_slow_forge = matches!(code, Some(COMMIT_TOO_SLOW | COMMIT_UNFINISHED | FILE_UNREAD));
+    !is_correction && !is_of_others && !is_of_slow_forge
+}
+
 /// Requeues rows in place, or deletes them: deleting and inserting them again would lock the gaps of the unique key.
-fn leave_rows(batch: BatchId, ends: &[MemberEnd]) -> Vec<Statement> {
+fn leave_rows(batch: BatchId, ends: &[MemberEnd], is_unfinished: bool) -> Vec<Statement> {
     let revokes = |end: &MemberEnd| i64::from(end.member.action == Action::Revoke);
     let is_requeued = |end: &&MemberEnd| end.outcome == MemberOutcome::Requeued;
     let requeued = ends.iter().filter(is_requeued).filter(|end| end.peer_limit.is_none());
-    // Halving ends by itself. A hold, a correction, a push of another writer, a red target branch, a trial and another member's error are no faults. So none uses up an attempt.
-    let counts = |end: &MemberEnd| {
-        i64::from(!matches!(
-            end.code.as_deref(),
-            Some(
-                HELD | MEMBER_WITHDRAWN
-                    | VALUE_REPLACED
-                    | COMMIT_TOO_SLOW
-                    | TARGET_MOVED
-                    | SIBLING_MERGED
-                    | TARGET_RED
-                    | PIPELINE_FAILED
-                    | FAILS_EVERYBODY
-                    | FILE_UNREAD
-            )
-        ))
-    };
+    let counts = |end: &MemberEnd| i64::from(!is_unfinished && uses_attempt(end.code.as_deref()));
     let requeued = requeued.map(|end| json!({ "id": end.member.waiting_row, "revokes": revokes(end), "counts": counts(end) }));
     let dropped = ends.iter().filter(|end| end.drops_row()).map(|end| end.member.waiting_row);
     let suspect =

@@ -28,6 +28,8 @@ pub enum Found {
     Note(Option<String>),
     /// Who has requested changes in the merge request.
     Objectors(Vec<String>),
+    /// How often in a row a process has ended while it rendered the batch.
+    Deaths(u32),
     /// The hash of the merge request before a full look.
     Digest(String),
     /// The batch, made on `start_sha`, fits this head of the target branch.
@@ -66,6 +68,11 @@ const SET_OBJECTORS: &str = sql!(
     WHERE id = ? AND status IN ({BatchStatus::Running}, {BatchStatus::Blocked})"
 );
 
+const SET_DEATHS: &str = sql!(
+    "/* note_look.set_deaths_of_running_batch */ \
+    UPDATE merge_batch SET render_deaths = ?, version = version + 1 WHERE id = ? AND status = {BatchStatus::Running}"
+);
+
 const SET_DIGEST: &str = sql!(
     "/* note_look.set_digest_of_running_batch */ \
     UPDATE merge_batch SET look_digest = ?, looked_at = CURRENT_TIMESTAMP(6), version = version + 1 \
@@ -87,6 +94,7 @@ impl Guarded for NoteLook {
             Found::Hint { is_of_pipeline } => tx.write(SET_HINT, (*is_of_pipeline, self.batch)).await?,
             Found::Note(note) => tx.write(SET_NOTE, (note, self.batch, note)).await?,
             Found::Objectors(names) => tx.write(SET_OBJECTORS, (json!(names).to_string(), self.batch)).await?,
+            Found::Deaths(count) => tx.write(SET_DEATHS, (*count, self.batch)).await?,
             Found::Digest(digest) => tx.write(SET_DIGEST, (digest, self.batch)).await?,
             Found::Fit { start_sha, target_sha } => tx.write(SET_FIT, (target_sha, self.batch, start_sha)).await?,
         };

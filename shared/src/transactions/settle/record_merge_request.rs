@@ -35,6 +35,12 @@ outcomes! {
     }
 }
 
+/// A forge gives a number again after a restore, and so does another forge with a copy of the repository. The older batch keeps its URL.
+const FREE_NUMBER_OF_OLDER_BATCH: &str = "/* record_merge_request.free_number_of_older_batch */ \
+    UPDATE merge_batch own FORCE INDEX (PRIMARY) \
+    STRAIGHT_JOIN merge_batch older FORCE INDEX (uk_partition_mr) ON older.partition_key = own.partition_key AND older.mr_iid = ? \
+    SET older.mr_iid = NULL, older.version = older.version + 1 WHERE own.id = ? AND older.id < own.id";
+
 const STORE_FIRST_MERGE_REQUEST: &str = sql!(
     "/* record_merge_request.store_first_of_running_batch */ \
     UPDATE merge_batch SET mr_iid = ?, mr_url = ?, head_sha = ?, step = '{BatchStep::MergeRequestOpened}', \
@@ -54,8 +60,9 @@ impl Guarded for RecordMergeRequest {
 
     async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<RecordMergeRequestOutcome> {
         let columns = (self.iid, &self.url, &self.head_sha, self.batch);
+        let free_number = (FREE_NUMBER_OF_OLDER_BATCH, (self.iid, self.batch).into());
         let write = (STORE_FIRST_MERGE_REQUEST, columns.into());
-        let Some(Written { row, is_changed, .. }) = lock_and_write(tx, self.batch, write, |_| ()).await? else {
+        let Some(Written { row, is_changed, .. }) = lock_and_write(tx, self.batch, [free_number, write], |_| ()).await? else {
             return refuse(RecordMergeRequestOutcome::UnknownBatch);
         };
         let may_run_on = row.status == BatchStatus::Running && row.fail_code.is_none();

@@ -107,7 +107,7 @@ impl Guarded for RecordRender {
 
     async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<RecordRenderOutcome> {
         let write = (STORE_START_OF_UNRENDERED_BATCH, (&self.start_sha, self.batch).into());
-        let Some(mut written) = lock_and_write(tx, self.batch, write, |trip| members::read(trip, self.batch)).await? else {
+        let Some(mut written) = lock_and_write(tx, self.batch, [write], |trip| members::read(trip, self.batch)).await? else {
             return refuse(RecordRenderOutcome::UnknownBatch);
         };
         let present = written.answers.take(written.reads)?;
@@ -149,7 +149,7 @@ impl Guarded for RecordRender {
             batch = CausingBatch { version: batch.version + 1, ..batch };
             effects.push(Effect::publish_batch("batch.failed", &batch, BatchStatus::Failed));
         }
-        let ended = members::end(tx, &batch, &self.by, ends, OfBatch { writes, idle: &self.idle, effects }).await?;
+        let ended = members::end(tx, &batch, &self.by, ends, OfBatch { writes, idle: &self.idle, effects, is_unfinished: false }).await?;
         ended.commit_or_rerun(recorded(left), RecordRenderOutcome::Preempted)
     }
 }

@@ -98,7 +98,7 @@ const READ_KEPT_ROW: &str = "/* recover.read_kept_row */ \
 
 const RESET_KEPT_ROW: &str = "/* recover.reset_kept_row */ \
     UPDATE merge_batch_request SET batch_id = NULL, content_attempts = 0, infra_attempts = 0, suspect_of = NULL, peer_limit = NULL, \
-        retries = 0, lone_failures = ?, failed_on_red = 0, unfinished_fails = 0, version = version + 1 WHERE id = ? AND batch_id = ?";
+        retries = 0, lone_failures = ?, failed_on_red = 0, unfinished_runs = 0, version = version + 1 WHERE id = ? AND batch_id = ?";
 
 /// It gets the rank of a request that has never failed, and it is a suspect. So it takes turns with the other requests.
 const RETRY_KEPT_ROW: &str = "/* recover.retry_kept_row */ \

@@ -49,7 +49,7 @@ pub struct Settling {
 /// `settled_by`.
 pub async fn begin(tx: &mut Tx<'_>, batch: BatchId, write: Statement, by: &str) -> Result<Result<Settling, SettleOutcome>, StoreError> {
     let reads = |trip: &mut Trip| (members::read(trip, batch), trip.read::<Partition>(READ_PARTITION, (batch,)));
-    let Some(mut written) = lock_and_write(tx, batch, write, reads).await? else { return Ok(Err(SettleOutcome::UnknownBatch)) };
+    let Some(mut written) = lock_and_write(tx, batch, [write], reads).await? else { return Ok(Err(SettleOutcome::UnknownBatch)) };
     if !written.is_changed {
         return Ok(Err(SettleOutcome::guard_lost(&written.row, tx.is_resumed(), by)));
     }

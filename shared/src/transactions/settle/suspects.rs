@@ -34,7 +34,8 @@ pub(super) async fn halve_rest(tx: &mut Tx<'_>, partition: &PartitionKey, suspec
     Ok(in_chunks(HALVE_WAITING_SUSPECTS, &rest, |rows| (rows, limit_of_rest(rest.len())), None))
 }
 
-/// The only member of the batch `lone` has failed. That explains each failed batch of its search, so the other suspects wait as new requests.
+/// The only member of the batch `lone` has failed, or has not finished. That explains each failed batch of its search, so the other
+/// suspects wait as new requests.
 pub(super) async fn end_search(tx: &mut Tx<'_>, lone: &BatchRow) -> Result<Vec<Statement>, StoreError> {
     let mut cleared = Vec::new();
     let mut next = lone.suspect_of;

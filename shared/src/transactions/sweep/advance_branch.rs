@@ -35,11 +35,11 @@ pub struct AdvanceBranch {
     pub work: Vec<Work>,
 }
 
-/// An UPDATE assigns from left to right, so `covered_skip_at` gets the new `skipped_at`. 0.4.0 reads `begun_heads` and `done_part`.
+/// An UPDATE assigns from left to right, so `covered_skip_at` gets the new `skipped_at`. Otherwise 0.7.0 reads all files again.
 const MOVE_READ_POSITION: &str = "/* advance_branch.move_read_position */ \
     UPDATE branch_position SET head_sha = ?, last_number = ?, read_at = ?, failures = 0, swept_at = COALESCE(?, swept_at), \
         skipped_at = IF(?, CURRENT_TIMESTAMP(6), skipped_at), covered_skip_at = skipped_at, lost_after = COALESCE(?, lost_after), \
-        failing_since = NULL, last_error = NULL, begun_heads = '', done_part = NULL, version = version + 1 \
+        failing_since = NULL, last_error = NULL, version = version + 1 \
     WHERE project = ? AND target_branch = ? AND last_number = ?";
 
 const INSERT_COMMITS: &str = "/* advance_branch.insert_commits */ \

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::decide::values::order::replacing::returns;
-use model::decide::values::order::{Mark, Stage, complete_marks};
+use model::decide::values::order::{Mark, Stage};
 use model::ids::{BatchId, OperationId, PartitionKey, Principal, TargetKey};
 use model::paths::is_allowed;
 use model::state::{MoveEvidence, MoveState};
@@ -134,7 +134,7 @@ impl Guarded for MoveFiles {
         let files: Files<'_> = self.moves.iter().map(|moved| (&moved.from, &moved.to)).collect();
         let partitions: Vec<PartitionKey> = branch.iter().map(|one| one.key.clone()).collect();
         let paths: BTreeSet<&str> = files.iter().flat_map(|(old, new)| [old.as_str(), new.as_str()]).collect();
-        let mut marks = complete_marks(tx.rows(READ_MARKS_OF_PATHS, (json!(paths).to_string(),)).await?)?;
+        let mut marks: Vec<Mark> = tx.rows(READ_MARKS_OF_PATHS, (json!(paths).to_string(),)).await?;
         marks.retain(|mark| mark.status.is_some() && partitions.contains(&mark.partition_key));
         for chunk in self.moving_marks(&files, &marks, &branch).chunks(CHUNK) {
             if let Inserted::Duplicate(_) = tx.insert_new(MOVE_MARKS, (json!(chunk).to_string(),)).await? {

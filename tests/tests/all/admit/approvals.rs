@@ -5,6 +5,7 @@ mod deciding;
 mod ending;
 mod guards;
 mod keys;
+mod missed_targets;
 mod requesters;
 mod revoke_keys;
 

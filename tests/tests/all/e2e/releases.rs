@@ -2,6 +2,7 @@
 
 mod failed_work;
 mod history;
+mod old_forms;
 mod open_work;
 mod order;
 mod unread_work;

@@ -63,6 +63,15 @@ fn revoking(key: &str, subject: &str) -> Value {
     json!({ "idempotency_key": key, "subject_id": subject, "target_key": "db", "action": "revoke" })
 }
 
+#[track_caller]
+fn assert_repeats(again: &Value, first: &Value) {
+    let mut expected = first.clone();
+    let detail = first["detail"].as_str().expect("a problem");
+    expected["detail"] = json!(format!("{detail}. This is the first answer to this Idempotency-Key; to ask again, use a new key"));
+    expected["duplicate"] = json!(true);
+    assert_eq!(again, &expected);
+}
+
 fn of_bytes(mut item: Value, bytes: usize) -> Value {
     item["attributes"] = json!({ "x": "y".repeat(bytes) });
     item
@@ -80,9 +89,7 @@ async fn an_overtaken_key_keeps_its_refusal_also_in_a_single_call() {
     assert_eq!(statuses(&answer), [409, 201], "{answer:?}");
     assert_eq!((&problem["type"], &problem["conflict"]), (&json!("/problems/overtaken"), &json!("refused")));
     let _ = world.run(&succeed(world.claimed("round").await, "settler")).await;
-    let mut repeated = problem.clone();
-    repeated["duplicate"] = json!(true);
-    assert_eq!(api.post(ALICE, "a", &grant_body("carol")).await.body, repeated);
+    assert_repeats(&api.post(ALICE, "a", &grant_body("carol")).await.body, problem);
     assert_eq!(api.post(ALICE, "a", &grant_body("dave")).await.problem(), (422, "idempotency-key-reused".to_owned()));
     assert_eq!(api.post(ALICE, "new", &grant_body("carol")).await.status, 201);
 }
@@ -111,27 +118,116 @@ async fn a_refused_revoke_tells_whether_muster_has_seen_the_target() {
         assert_eq!((&alone["conflict"], &alone["unknown_target"]), (&json!("already_so"), &json!(is_unknown)), "{alone}");
 
         revoke["idempotency_key"] = json!(name);
-        assert_eq!(post(&api, &json!({ "requests": [revoke] })).await.body["results"][0]["problem"], alone);
+        assert_repeats(&post(&api, &json!({ "requests": [revoke] })).await.body["results"][0]["problem"], &alone);
     }
+}
+
+#[tokio::test]
+async fn a_repeated_revoke_that_has_found_nothing_spares_a_later_grant() {
+    let world = World::new().await;
+    let api = Api::of(&world);
+    let revoke = json!({ "subject_id": "gina", "target_key": "db", "action": "revoke" });
+    assert_eq!(api.post(ALICE, "t-9", &revoke).await.body["conflict"], "already_so");
+    api.grant(ALICE, "gina").await;
+    let granted = world.snapshot().await;
+
+    let again = api.post(ALICE, "t-9", &revoke).await.body;
+    assert_eq!((&again["conflict"], &again["duplicate"]), (&json!("already_so"), &json!(true)), "{again}");
+    assert_eq!(api.post(ALICE, "t-9", &grant_body("hal")).await.problem(), (422, "idempotency-key-reused".to_owned()));
+    assert_eq!(world.snapshot().await, granted);
+    assert_eq!(api.post(ALICE, "t-10", &revoke).await.status, 201);
+}
+
+#[tokio::test]
+async fn only_an_answer_that_invites_a_retry_changes() {
+    let world = World::new().await.with_target("full", "default", Some(0)).await.with_target("closed", "default", None).await;
+    world.sql("UPDATE target SET closed_at = CURRENT_TIMESTAMP(6) WHERE target_key = 'closed'", ()).await;
+    let api = Api::of(&world).strict();
+    let call = json!({ "requests": [item("a", "carol", "full"), item("b", "carol", "closed"), item("c", "carol", "wiki")] });
+    assert_eq!(statuses(&post(&api, &call).await), [409, 409, 422]);
+
+    let world = world.with_target("wiki", "default", None).await;
+    world.sql("UPDATE target SET closed_at = NULL, capacity = 1", ()).await;
+
+    let again = post(&api, &call).await;
+    assert_eq!(statuses(&again), [201, 409, 201]);
+    assert_eq!(again.body["results"][1]["problem"]["type"], "/problems/target-closed");
+}
+
+#[tokio::test]
+async fn an_item_that_is_already_so_overtakes_an_earlier_one() {
+    let world = World::new().await.with_target("db", "default", Some(0)).await;
+    let api = Api::of(&world);
+    let call = json!({ "requests": [item("a", "carol", "db"), item("b", "dave", "db"), revoking("c", "carol")] });
+    assert_eq!(statuses(&post(&api, &call).await), [409, 409, 409]);
+
+    world.sql("UPDATE target SET capacity = 2", ()).await;
+
+    assert_eq!(statuses(&post(&api, &call).await), [409, 201, 409]);
 }
 
 #[tokio::test]
 async fn only_a_new_request_of_the_same_call_and_access_overtakes_an_item() {
     let world = World::new().await;
     let api = Api::of(&world);
-    let single = json!({ "subject_id": "carol", "target_key": "db", "action": "revoke" });
-    assert_eq!(api.post(ALICE, "single", &single).await.status, 409);
-    let earlier = api.grant(ALICE, "dave").await;
-    api.delete(ALICE, &format!("/requests/{earlier}")).await;
+    api.grant(BOB, "carol").await;
+    api.grant(ALICE, "dave").await;
 
-    let others = [revoking("a", "carol"), item("b", "carol", "wiki"), revoking("c", "dave"), item("dave", "dave", "db")];
+    let others = [item("a", "carol", "db"), item("b", "carol", "wiki"), item("c", "dave", "db"), item("dave", "dave", "db")];
     assert_eq!(statuses(&post(&api, &json!({ "requests": others })).await), [409, 201, 409, 200]);
-    let rehearsed = json!({ "requests": [revoking("a", "carol"), item("d", "carol", "db")], "dry_run": true });
+    let rehearsed = json!({ "requests": [item("a", "carol", "db"), revoking("d", "carol")], "dry_run": true });
     assert_eq!(statuses(&post(&api, &rehearsed).await), [409, 201]);
 
     assert_eq!(world.count("revoke_key").await, 0);
-    api.grant(ALICE, "carol").await;
-    assert_eq!(api.post(ALICE, "single", &single).await.status, 201);
+}
+
+fn setting(key: &str, place: &str, value: &str, hold: bool) -> Value {
+    let edit = json!({ "path": "access/apps/shop.yaml", "at": [place], "set": value });
+    json!({ "idempotency_key": key, "action": "change", "hold": hold, "change": { "edits": [edit] } })
+}
+
+#[tokio::test]
+async fn a_repeated_call_does_not_undo_its_own_later_change() {
+    for fillers in [0, 5] {
+        let world = World::new().await;
+        let api = Api::of(&world);
+        let holds = [setting("h1", "tag", "1.0.0", true), setting("h2", "replicas", "1", true)];
+        assert_eq!(statuses(&post(&api, &json!({ "requests": holds })).await), [201, 201]);
+        let _ = world.run(&succeed(world.claimed("holds").await, "settler")).await;
+
+        // With the fillers, the call has two parts.
+        let mut items = vec![setting("a", "tag", "2.0.0", false), setting("b", "replicas", "2", false)];
+        items.extend((0..fillers).map(|number| of_bytes(item(&format!("k{number}"), &format!("s{number}"), "db"), 250_000)));
+        items.push(setting("c", "tag", "3.0.0", true));
+        let call = json!({ "requests": items });
+        let first = post(&api, &call).await;
+        let types = [0, 1].map(|at| &first.body["results"][at]["problem"]["type"]);
+        assert_eq!(types, ["/problems/overtaken", "/problems/place-held"], "{:?}", statuses(&first));
+
+        world.sql("UPDATE place_mark SET holds = 0", ()).await;
+        let again = statuses(&post(&api, &call).await);
+        assert_eq!((&again[..2], again.last()), (&[409, 201][..], Some(&200)));
+    }
+}
+
+#[tokio::test]
+async fn a_withdrawal_says_whether_it_ends_a_hold() {
+    let world = World::new().await;
+    let api = Api::of(&world);
+    let items = [setting("a", "tag", "v1", true), setting("b", "replicas", "1", false)];
+    let sent = post(&api, &json!({ "requests": items })).await;
+
+    for (at, ends_hold) in [(1, Value::Null), (0, json!(true))] {
+        let id = sent.body["results"][at]["request"]["operation_id"].as_str().expect("an id");
+        if at == 0 {
+            let batch = world.claimed("round").await;
+            let _ = world.run(&begin_fail(batch, model::state::FailCause::Content)).await;
+            let _ = world.run(&fail(batch, "settler")).await;
+        }
+        let answer = api.delete(ALICE, &format!("/requests/{id}")).await;
+        assert_eq!(answer.body["ends_hold"], ends_hold, "{answer:?}");
+    }
+    assert_eq!(api.get(ALICE, "/holds").await.body["holds"], json!([]));
 }
 
 #[tokio::test]

@@ -125,7 +125,7 @@ async fn a_refusal_contains_the_state_that_caused_it() {
     let held = api.post(ALICE, "k", &grant_body("carol")).await;
     assert_eq!(held.body["binding"], json!({ "status": "APPLYING", "operation_id": id }));
     let revoke = |subject: &str| json!({ "subject_id": subject, "target_key": "db", "action": "revoke" });
-    let none = api.post(BOB, "k", &revoke("nobody")).await;
+    let none = api.post(BOB, "n", &revoke("nobody")).await;
     assert_eq!((none.problem(), &none.body["binding"]), ((409, "binding-held".to_owned()), &Value::Null));
     let reused = api.post(ALICE, "carol", &grant_body("dave")).await;
     assert_eq!((reused.problem(), reused.text("operation_id")), ((422, "idempotency-key-reused".to_owned()), id.clone()));
@@ -133,7 +133,7 @@ async fn a_refusal_contains_the_state_that_caused_it() {
     let full = api.post(BOB, "k", &json!({ "subject_id": "carol", "target_key": "full", "action": "grant" })).await;
     assert_eq!((full.problem(), &full.body["capacity"], &full.body["used"]), ((409, "seats-exhausted".to_owned()), &json!(0), &json!(0)));
     world.sql("UPDATE target SET closed_at = CURRENT_TIMESTAMP(6), version = version + 1 WHERE target_key = 'db'", ()).await;
-    assert_eq!(api.post(BOB, "k", &grant_body("erin")).await.problem(), (409, "target-closed".to_owned()));
+    assert_eq!(api.post(BOB, "c", &grant_body("erin")).await.problem(), (409, "target-closed".to_owned()));
     let unknown = json!({ "subject_id": "carol", "target_key": "new", "action": "grant" });
     assert_eq!(Api::of(&world).strict().post(BOB, "k", &unknown).await.problem(), (422, "unknown-target".to_owned()));
     world.sql("UPDATE merge_partition SET closed_at = CURRENT_TIMESTAMP(6), version = version + 1", ()).await;

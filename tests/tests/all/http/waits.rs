@@ -34,7 +34,7 @@ async fn a_waiting_request_shows_what_it_waits_for() {
     assert!(paused["for"] == "paused" && paused["about_s"].is_null(), "{paused}");
     assert_eq!([&paused["paused_by"], &paused["pause_reason"]], ["olga", "a release"]);
     for (by, reason) in [(Principal::muster().as_str(), "batch 3 was merged: http://forge/3"), ("olga", "the audit found broken: I1")] {
-        world.sql("UPDATE merge_partition SET pause_by = ?, pause_reason = ?", (by, reason)).await;
+        world.sql("UPDATE merge_partition SET pause_by = ?, pause_reason = ?, pause_cause = 'fault'", (by, reason)).await;
         let paused = waits().await;
         assert_eq!([&paused["paused_by"], &paused["pause_reason"]], ["Muster", "it has found a fault, which an operator must check"]);
     }

@@ -91,33 +91,43 @@ async fn signed(world: &World, action: &str, answer: &Value) {
 #[tokio::test]
 async fn each_mistake_of_an_order_has_its_code_and_field() {
     let journey = Journey::new().await;
+    let request = model::ids::OperationId::new();
     for (action, fields, code, field) in [
         ("set_rules", json!({ "partition": "default" }), "missing", "on"),
-        ("pause", json!({ "until": "soon" }), "invalid", "until"),
-        ("pause", json!({ "except": "grants" }), "invalid", "except"),
+        ("pause", json!({ "partition": null }), "missing", "partition"),
+        ("pause", json!({ "partition": "default", "until": "soon" }), "invalid", "until"),
+        ("pause", json!({ "all": true, "except": "grants" }), "invalid", "except"),
         ("pause", json!({ "all": "yes" }), "invalid", "all"),
         ("pause", json!({ "all": true, "partition": "default" }), "invalid", "all"),
-        ("bind", json!({}), "missing", "sub"),
-        ("bind", json!({ "sub": "a b" }), "invalid", "sub"),
-        ("bind", json!({ "issuer": "x" }), "invalid", "issuer"),
-        ("recover", json!({}), "missing", "to"),
-        ("recover", json!({ "to": "nowhere" }), "invalid", "to"),
+        ("bind", json!({ "subject_id": "ann", "issuer": "https://x" }), "missing", "sub"),
+        ("bind", json!({ "subject_id": "ann", "issuer": "https://x", "sub": "a b" }), "invalid", "sub"),
+        ("bind", json!({ "subject_id": "ann", "issuer": "x", "sub": "1" }), "invalid", "issuer"),
+        ("recover", json!({ "operation_id": request }), "missing", "to"),
+        ("recover", json!({ "operation_id": request, "to": "nowhere" }), "invalid", "to"),
         ("abort", json!({}), "missing", "batch_id"),
+        ("abort", json!({ "batch_id": 0 }), "invalid", "batch_id"),
+        ("abort", json!({ "batch_id": [1] }), "invalid", "batch_id"),
         ("abort", json!({ "reason": null }), "missing", "reason"),
         ("set_target", json!({ "capacity": -1 }), "invalid", "capacity"),
+        ("set_target", json!({ "target_key": "db", "capactiy": null }), "unknown", "capactiy"),
         ("status", json!({ "on is missing": 1 }), "unknown", "on is missing"),
+        ("status", json!({ "dry_run": true }), "unknown", "dry_run"),
         ("nonsense", json!({}), "invalid", "action"),
         ("log", json!({ "since": "soon" }), "invalid", "since"),
-        ("link", json!({ "other_names": [""] }), "invalid", "other_names"),
-        ("get", json!({}), "missing", "path"),
-        ("get", json!({ "path": "a.yaml" }), "missing", "at"),
-        ("get", json!({ "path": "a.yaml", "at": 1 }), "invalid", "at"),
-        ("get", json!({ "path": "a.yaml", "at": ["a"], "document": true }), "invalid", "document"),
-        ("get", json!({ "path": "a.yaml", "at": ["a"], "format": "x" }), "invalid", "format"),
-        ("split_partition", json!({ "from": "A B" }), "invalid", "from"),
-        ("reset_sequence", json!({ "path": "../a" }), "invalid", "path"),
-        ("split_partition", json!({}), "missing", "folders"),
+        ("link", json!({ "subject_id": "ann", "other_names": [""] }), "invalid", "other_names"),
+        ("link", json!({ "subject_id": "ann", "other_names": ["bob", 1] }), "invalid", "other_names"),
+        ("get", json!({ "target_key": "db" }), "missing", "path"),
+        ("get", json!({ "target_key": "db", "path": "a.yaml" }), "missing", "at"),
+        ("get", json!({ "target_key": "db", "path": "a.yaml", "at": 1 }), "invalid", "at"),
+        ("get", json!({ "target_key": "db", "path": "a.yaml", "at": ["a"], "document": true }), "invalid", "document"),
+        ("get", json!({ "target_key": "db", "path": "a.yaml", "at": ["a"], "format": "x" }), "invalid", "format"),
+        ("plan_promotion", json!({ "target_key": "db", "to": "prod", "all": true }), "missing", "from"),
+        ("split_partition", json!({ "partition": "new", "from": "A B" }), "invalid", "from"),
+        ("reset_sequence", json!({ "target_key": "db", "path": "../a" }), "invalid", "path"),
+        ("split_partition", json!({ "partition": "new" }), "missing", "folders"),
         ("set_partition", json!({ "partition": "new" }), "missing", "project"),
+        ("set_partition", json!({ "partition": "default", "project_id": 7 }), "unknown", "project_id"),
+        ("set_partition", json!({ "partition": "default", "max_bytes": "big" }), "invalid", "max_bytes"),
         ("set_partition", json!({ "partition": "default", "convictions": 0 }), "invalid", "convictions"),
         ("set_partition", json!({ "partition": "default", "labels": 1 }), "invalid", "labels"),
         ("set_partition", json!({ "partition": "default", "places": 1 }), "invalid", "places"),
@@ -153,39 +163,38 @@ async fn an_event_without_a_known_action_is_refused() {
 }
 
 #[tokio::test]
-async fn every_writing_action_lists_all_errors_of_its_event() {
+async fn null_counts_as_missing_unless_it_removes_a_setting() {
+    let journey = Journey::new().await;
+    let paused = order(&journey, "pause", json!({ "partition": "default", "all": false, "until": null, "dry_run": null })).await;
+    assert_eq!(paused["outcome"], "done", "{paused}");
+
+    let capacity = async |fields: Value| order(&journey, "set_target", fields).await["after"]["capacity"].clone();
+    assert_eq!(capacity(json!({ "target_key": "db", "capacity": 3 })).await, 3);
+    assert_eq!(capacity(json!({ "target_key": "db", "closed": true })).await, 3);
+    assert_eq!(capacity(json!({ "target_key": "db", "capacity": null })).await, Value::Null);
+
+    let labels = async |fields: Value| order(&journey, "set_partition", fields).await["after"]["labels"].clone();
+    assert_eq!(labels(json!({ "partition": "default", "labels": "bot", "require_rules": null, "max_bytes": null })).await, json!(["bot"]));
+    assert_eq!(labels(json!({ "partition": "default", "labels": null })).await, json!([]));
+}
+
+#[tokio::test]
+async fn every_writing_action_needs_a_signature_and_refuses_an_unknown_field() {
     let journey = Journey::new().await;
     let before = journey.world.snapshot().await;
-    let wrong = json!({
-        "actor": "two words", "reason": "", "dry_run": "no", "partition": "!", "target_key": "..", "batch_id": "x", "operation_id": "y",
-        "until": "tomorrow", "capacity": -1, "unheard_of": 1,
-    });
     for (action, _) in ops::ACTIONS.iter().filter(|(_, kind)| *kind == ops::Kind::Writes) {
-        let own: &[&str] = match *action {
-            "set_partition" | "remove_partition" | "resume" | "trial" => &["partition"],
-            "set_target" => &["target_key", "partition", "capacity"],
-            "split_partition" => &["partition", "folders is missing"],
-            "reset_sequence" => &["target_key", "path is missing"],
-            "set_rules" => &["partition", "on is missing"],
-            "pause" => &["partition", "until"],
-            "abort" | "requeue" | "unblock" | "accept" | "reopen" => &["batch_id"],
-            "withdraw" => &["operation_id"],
-            "recover" => &["operation_id", "to is missing"],
-            "adopt" => &["partition", "target_key"],
-            "forget" => &["subject_id is missing"],
-            _ => &[],
-        };
-        let mut event = wrong.clone();
-        event["action"] = json!(action);
-        let answer = ask(&journey, event).await;
-        assert_eq!((&answer["action"], &answer["outcome"]), (&json!(action), &json!("refused")));
-        let problems = answer["problems"].to_string();
-        for part in ["principal", "reason", "dry_run", "unheard_of"].iter().chain(own) {
-            assert!(problems.contains(part), "{action} does not name {part}: {problems}");
+        for (mut event, problem) in [
+            (json!({ "reason": "why" }), "actor is missing"),
+            (json!({ "actor": "ann" }), "reason is missing"),
+            (json!({ "actor": "two words", "reason": "why" }), "principal"),
+            (json!({ "actor": "ann", "reason": "why", "dry_run": "no" }), "dry_run must be true or false"),
+            (json!({ "actor": "ann", "reason": "why", "partition": "default", "an_unknown": 1 }), "an_unknown"),
+        ] {
+            event["action"] = json!(action);
+            let answer = ask(&journey, event).await;
+            assert_eq!((&answer["action"], &answer["outcome"]), (&json!(action), &json!("refused")));
+            assert!(answer["problems"].to_string().contains(problem), "{action} does not say {problem}: {answer}");
         }
-        let answer = ask(&journey, json!({ "action": action })).await;
-        let problems = answer["problems"].to_string();
-        assert!(problems.contains("actor is missing") && problems.contains("reason is missing"), "{problems}");
     }
     let answer = ask(&journey, json!({ "action": "purge", "actor": "ann", "reason": "x".repeat(256) })).await;
     assert!(answer["problems"][0].as_str().expect("a problem").contains("1 to 255"), "{answer}");

@@ -140,7 +140,7 @@ async fn send(api: &Api, case: &Case) -> Vec<Value> {
     assert!(results.iter().all(|result| matches!(result["http_status"].as_u64(), Some(200 | 201 | 409))), "{case:?}: {results:?}");
     let without_mark = |result: &Value| {
         let Some(mut problem) = result.get("problem").cloned() else { return result["request"]["operation_id"].clone() };
-        problem.as_object_mut().expect("a problem").remove("duplicate");
+        problem.as_object_mut().expect("a problem").retain(|name, _| name != "duplicate" && name != "detail");
         problem
     };
     results.iter().map(without_mark).collect()
@@ -159,8 +159,7 @@ fn role_in<'t>(text: &'t str, person: &str) -> Option<&'t str> {
 async fn a_repeated_batch_call_changes_nothing() {
     let cases = all_cases();
     let journey = prepared(&cases).await;
-    let mut api = Api::of(&journey.world);
-    api.state.admissions = Admissions::new(api.state.store.clone(), Terms { doubts_stored_names: true, ..Terms::default() }, None);
+    let api = Api::of(&journey.world);
     let mut answers = Vec::new();
     for case in &cases {
         let first = send(&api, case).await;
@@ -231,6 +230,7 @@ async fn a_request_that_waits_for_a_read_is_listed_after_the_edits_of_that_read(
         let (runner, mut asked) = tokio::sync::mpsc::channel(8);
         let mut api = Api::of(&journey.world);
         api.state.rounds = Some(Arc::new(Rounds::within(runner)));
+        api.state.admissions = Admissions::new(api.state.store.clone(), Terms { doubts_stored_names: true, ..Terms::default() }, None);
 
         let mut body = json!({ "subject_id": "ann", "target_key": "core", "action": "revoke" });
         let sending = async {
@@ -249,5 +249,32 @@ async fn a_request_that_waits_for_a_read_is_listed_after_the_edits_of_that_read(
 
         let by_id = "SELECT requested_by = 'muster:branch' FROM operation WHERE subject_id = 'ann' ORDER BY operation_id";
         assert_eq!(journey.world.rows::<bool>(by_id, ()).await, [true, false], "{answer:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_grant_is_already_so_only_if_the_branch_has_its_entry() {
+    for (members, status) in [("ann: reader, ben: reader", 409), ("ben: reader", 201)] {
+        let journey = adopted("ann: reader, ben: reader").await;
+        push(&journey, &[(CORE, &format!("{}# By hand.\n", team(members)))]).await;
+        let (runner, mut asked) = tokio::sync::mpsc::channel(8);
+        let mut api = Api::of(&journey.world);
+        api.state.rounds = Some(Arc::new(Rounds::within(runner)));
+        api.state.admissions = Admissions::new(api.state.store.clone(), Terms { doubts_stored_names: true, ..Terms::default() }, None);
+        let grant = json!({ "subject_id": "ann", "target_key": "core", "action": "grant", "attributes": { "role": "reader" } });
+
+        let away = "REPLACE INTO forge_circuit (forge_key, state, until_at) VALUES ('forge', 3, CURRENT_TIMESTAMP(6) + INTERVAL 1 HOUR)";
+        journey.world.sql(away, ()).await;
+        assert_eq!(api.post(ALICE, "ticket", &grant).await.problem(), (503, "try-again".to_owned()));
+        journey.world.sql("DELETE FROM forge_circuit", ()).await;
+
+        let reading = async {
+            within("the call for a round", asked.recv()).await;
+            follow_all(&journey.relay).await;
+        };
+        let (answer, ()) = tokio::join!(api.post(ALICE, "ticket", &grant), reading);
+        assert_eq!(answer.status, status, "{answer:?}");
+        finish(&journey).await;
+        assert_eq!(role_in(&file(&journey, CORE), "ann"), Some("reader"));
     }
 }

@@ -100,6 +100,22 @@ async fn a_merge_request_recorded_twice_is_stored_once() {
 }
 
 #[tokio::test]
+async fn a_number_that_the_forge_gives_again_goes_to_the_new_batch() {
+    let world = World::with_waiting(1).await;
+    for round in ["round-1", "round-2"] {
+        let batch = world.claimed(round).await;
+
+        assert_eq!(world.run(&record_merge_request(batch, 7)).await, RecordMergeRequestOutcome::Recorded);
+
+        assert_eq!(world.rows::<BatchId>("SELECT id FROM merge_batch WHERE mr_iid = 7", ()).await, [batch]);
+        assert_eq!(world.run(&begin_fail(batch, FailCause::Infrastructure)).await, SettleOutcome::Settled);
+        assert_eq!(world.run(&fail(batch, round)).await, SettleOutcome::Settled);
+    }
+    assert_eq!(world.count("merge_batch WHERE mr_url IS NOT NULL").await, 2);
+    world.assert_invariants().await;
+}
+
+#[tokio::test]
 async fn an_expired_lease_cannot_mark_an_effect_as_delivered() {
     let world = World::with_waiting(1).await;
     let batch = world.claimed("round-1").await;

@@ -71,7 +71,7 @@ fn plain(status: BatchStatus, failing: bool) -> BatchState {
         failing,
         infra_attempts: 0,
         infra_attempts_max: 5,
-        unfinished_fails: false,
+        unfinished_runs: 0,
         sibling_merged: false,
         overdue: None,
         merge_attempt_age_s: None,
@@ -197,13 +197,13 @@ const ALSO: [Also; 22] = [
         batch.infra_attempts = 4;
         batch.overdue = Some(Overdue::NoProgress);
     }),
-    ("this is the last attempt, and runners, quotas or the forge failed its jobs", |batch, answers| {
-        batch.infra_attempts = 4;
+    ("an earlier pipeline did not finish, and runners, quotas or the forge failed its jobs", |batch, answers| {
+        batch.unfinished_runs = 1;
         answers.jobs = Some(Jobs::Infrastructure);
     }),
     ("it is one request alone, and pipelines that did not finish have used up its attempts", |batch, _| {
         batch.members = 1;
-        batch.unfinished_fails = true;
+        batch.unfinished_runs = 4;
     }),
     ("it is a trial in an outage", |batch, _| batch.is_trial = true),
     ("only the limit `total_s` has passed", |batch, _| batch.overdue = Some(Overdue::Total)),

@@ -27,7 +27,6 @@ const HOUSE_ORDER: &[&[&str]] = &[
     &["decision"],
     &["review"],
     &["merge_batch"],
-    &["change_pair"],
     &["file_move"],
     &["place_mark"],
     &["value_change"],

@@ -1,16 +1,17 @@
-//! Answers of older and newer servers, and the reasons for which a request waits.
+//! Answers of newer servers, and the reasons for which a request waits.
 
 use api::named::Named;
 use api::waits::{BatchDetails, Situation, tell_requester};
-use api::{Paused, Revokes, StatusView, Waits, WhyAnswer};
+use api::{Paused, Revokes, StatusView, Waits};
 use model::state::OperationStatus;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-/// The status has the members of release 858aef2, and the given ones.
+/// The status has the required members, and the given ones.
 fn status(of_partition: Value, batch_status: &str, forge_state: &str) -> StatusView {
     let mut partition = json!({
         "partition": "default", "project": "a/b", "target_branch": "main", "waiting": 2, "oldest_waiting_age_s": 5, "closed_at": null,
+        "revokes": Revokes::default(),
         "paused": { "reason": "a test", "by": "olga", "until": null },
         "active_batch": {
             "batch_id": "7", "status": batch_status, "step": "armed", "age_s": 9, "progress_age_s": 3, "fail_code": null,
@@ -21,29 +22,6 @@ fn status(of_partition: Value, batch_status: &str, forge_state: &str) -> StatusV
     let forge = json!({ "forge": "http://forge", "state": forge_state, "until": null, "detail": null, "budget": null, "noted_at": "" });
     let outbox = json!({ "undelivered": 0, "overdue": 0, "lag_s": 0, "given_up": 0 });
     serde_json::from_value(json!({ "partitions": [partition], "outbox": outbox, "forges": [forge] })).expect("a status")
-}
-
-#[test]
-fn the_words_by_which_release_0_3_0_decides_stay() {
-    use api::older::{pauses, refusals};
-
-    assert_eq!(model::request::OFFBOARD_REASON, "muster offboard");
-    assert_eq!(refusals::CONFIRM_ONE_PERSON, "; if they are one person, confirm it with --yes, or with the member is_one_person");
-    assert_eq!(pauses::AUDIT_REASON, "the audit found broken");
-    assert_eq!(
-        pauses::LOST_BATCHES_REASON,
-        "the target branch has batches that the database has lost, as after a restore; `muster doctor` lists them"
-    );
-    assert_eq!(pauses::LOST_MERGES_REASON, "a force-push has removed merged requests from the target branch; `muster doctor` lists them");
-}
-
-#[test]
-fn answers_of_the_first_release_are_read() {
-    let partition = status(json!({}), "BLOCKED", "DOWN").partitions.remove(0);
-    assert!(partition.revokes == Revokes::default() && partition.frozen.is_none());
-    assert!(partition.active_batch.is_some_and(|batch| batch.is_blocked() && !batch.cannot_open));
-    let why = json!({ "status": "MERGED", "code": "ended", "holder": null, "since": null, "reason": "a", "next": "b", "pending": [] });
-    assert!(WhyAnswer::deserialize(json!({ "outcome": "done", "why": why })).is_ok_and(|answer| answer.why.changes.is_empty()));
 }
 
 #[test]

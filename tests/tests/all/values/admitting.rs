@@ -191,8 +191,6 @@ async fn the_content_of_a_merged_change_is_purged_after_30_days() {
 async fn the_subject_of_a_change_is_forgotten_only_after_the_change_has_ended() {
     let world = World::new().await;
     let waiting = world.admitted(tag("v1")).await;
-    let of_last_release = "INSERT INTO change_pair (pair_key, last_admitted_at, open_changes) VALUES (?, CURRENT_TIMESTAMP(6), '[]')";
-    world.sql(of_last_release, (model::ids::pair_key("shop", "production"),)).await;
     world.sql("UPDATE outbox SET delivered_at = due_at", ()).await;
     let command = Command::new("forget", principal(OPERATOR), "a test");
     let outcome = world.run(&Forget { subject: subject("shop"), goes_on: false, command }).await;
@@ -206,8 +204,7 @@ async fn the_subject_of_a_change_is_forgotten_only_after_the_change_has_ended() 
     let journey = muster_tests::journey::Journey::with_world(world).await;
     super::costly::incidents::prepare(&journey).await;
     let done = crate::places::order(&journey, "forget", json!({ "subject_id": "shop" })).await;
-    let left = (journey.world.count("operation WHERE subject_id = 'shop'").await, journey.world.count("change_pair").await);
-    assert_eq!(left, (0, 0), "{done}");
+    assert_eq!(journey.world.count("operation WHERE subject_id = 'shop'").await, 0, "{done}");
 }
 
 #[test]

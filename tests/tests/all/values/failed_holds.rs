@@ -47,11 +47,16 @@ async fn lands(world: &World, request: Request) -> OperationId {
     operation
 }
 
-/// Lets a change land as release 0.6.0 does, for which a FAILED hold stops nothing.
+/// Lets a change land as release 0.6.0 does, for which a FAILED hold stops nothing, and then upgrades.
 async fn lands_past(world: &World, hold: &OperationId, request: Request) {
     world.sql("UPDATE place_mark SET holds = 0 WHERE operation_id = ?", (hold,)).await;
     lands(world, Request { subject: subject("own"), ..request }).await;
     world.sql("UPDATE place_mark SET holds = 1 WHERE operation_id = ?", (hold,)).await;
+    upgrade(world).await;
+}
+
+async fn upgrade(world: &World) {
+    local::migrations::old_forms::rewrite(&mut world.session().await).await.expect("the old forms are rewritten");
 }
 
 #[tokio::test]
@@ -90,6 +95,7 @@ async fn a_failed_hold_has_no_time_limit() {
     let hold = failed_hold(&world, &[("tag", "v1")]).await;
     world.sql("UPDATE operation SET updated_at = updated_at - INTERVAL 40 DAY", ()).await;
     lands(&world, job(1, &[("replicas", "2")])).await;
+    upgrade(&world).await;
     assert_held_by(&world, &hold).await;
 }
 
@@ -164,6 +170,7 @@ async fn a_job_that_landed_before_or_on_another_key_does_not_end_a_failed_hold()
     end_by(&world, round(&world).await.expect("a batch").0, FailCause::Content).await;
 
     lands(&world, job(1, &[("replicas", "2")])).await;
+    upgrade(&world).await;
     assert_held_by(&world, &hold).await;
 }
 
@@ -174,18 +181,7 @@ async fn a_failed_hold_that_a_job_has_passed_does_not_begin_again() {
         let failed = failed_hold(&world, &[("tag", "v1"), ("schema", "s1")]).await;
         lands_past(&world, &failed, passing).await;
         assert_eq!((holds(&world).await, view(&world, &failed).await.keeps_hold), (Vec::new(), false));
-
-        // A hold of one key would not end it, so the mark of the job must stay.
-        let fix = lands(&world, Request { sequence: Some(4), ..hold(&[("tag", "fix")]) }).await;
-        release(&world, &fix).await;
-        for number in 1..3 {
-            lands(&world, job(number, &[("replicas", "2")])).await;
-        }
         lands(&world, job(1, &[("schema", "s2")])).await;
-
-        world.sql("UPDATE operation SET updated_at = updated_at - INTERVAL 40 DAY", ()).await;
-        lands(&world, build(5)).await;
-        assert_eq!(world.count("place_mark WHERE holds = 1").await, 0);
     }
 }
 

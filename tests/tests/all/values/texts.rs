@@ -155,3 +155,37 @@ fn a_change_writes_no_invisible_character_but_can_repair_one() {
         assert!(problem.map_or(problems.is_empty(), |code| problems.contains(code)), "{body}: {problems}");
     }
 }
+
+#[tokio::test]
+async fn the_commits_and_the_title_name_only_the_values_that_change() {
+    const CART: &str = "apps/production/cart.yaml";
+    const NOTES: &str = "apps/notes.txt";
+    let journey = shop().await;
+    crate::places::push(&journey, &[(CART, "image: {tag: v7}\nreplicas: 2\n"), (NOTES, "same\n")]).await;
+    let edit = |path: &str, at: Value, value: Value| json!({ "path": path, "at": at, "set": value });
+    let edits = [
+        edit(SHOP, json!(["image", "tag"]), json!("v2")),
+        edit(SHOP, json!(["debug"]), json!(true)),
+        edit(CART, json!(["image", "tag"]), json!("v7")),
+    ];
+    journey.world.admitted(request(&change(&json!(edits)))).await;
+    let mut idle = change(&json!([edit(CART, json!(["replicas"]), json!(2))]));
+    idle["subject_id"] = json!("cart");
+    journey.world.admitted(request(&idle)).await;
+    finish(&journey).await;
+
+    for log in logs(&journey, "%B") {
+        assert!(log.starts_with(&format!("Change {SHOP}: image.tag = v2\n")), "{log}");
+        assert!(!log.contains("cart") && !log.contains("debug"), "{log}");
+    }
+    let opened = journey.forge.merge_requests().remove(0);
+    assert_eq!(opened.title, "Change shop · production · v1 → v2");
+    assert!(opened.description.contains("stays v7"), "{}", opened.description);
+
+    let mut with_file = change(&json!([edit(SHOP, json!(["image", "tag"]), json!("v3"))]));
+    with_file["change"]["files"] = json!([{ "path": NOTES, "content": "same\n" }, { "path": "apps/new.txt", "content": "new\n" }]);
+    land(&journey, request(&with_file)).await;
+    for log in logs(&journey, "%B") {
+        assert!(log.contains("apps/new.txt: written") && !log.contains(NOTES), "{log}");
+    }
+}

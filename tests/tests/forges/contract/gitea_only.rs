@@ -172,14 +172,6 @@ async fn the_preflight_names_each_scope_that_the_token_lacks() {
 }
 
 #[tokio::test]
-async fn a_branch_without_its_commit_from_an_older_release_is_not_foreign() {
-    let tested = TestForge::new(ForgeKind::Gitea).await;
-    let plan = tested.plan(1, vec![muster_tests::forge::create("a.txt", "a")]).await;
-    tested.call_gitea(User::Muster, "POST", "/branches", json!({ "new_branch_name": plan.branch, "old_ref_name": plan.start_sha })).await;
-    assert_eq!(tested.forge.ensure_commit(&tested.project, &plan).await, Ok(adapters::forge::CommitAnswer::TargetMoved));
-}
-
-#[tokio::test]
 async fn a_warning_or_a_cancellation_of_another_ci_system_merges_nothing() {
     use adapters::forge::PipelineState::{Canceled, Failed};
     use adapters::forge::TargetHealth::{Green, Red};

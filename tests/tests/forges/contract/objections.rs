@@ -82,6 +82,21 @@ async fn an_objection_outlives_a_failed_pipeline() {
 }
 
 #[tokio::test]
+async fn an_objection_stays_if_the_forge_no_longer_lists_its_reviewer() {
+    let team = Team::new(ForgeKind::GitLab).await;
+    team.deploy("shop", "v2").await;
+    let first = team.opened_after(None).await;
+    team.tested.request_changes(iid(&first)).await;
+    team.tested.let_pipeline_pass(first.head_sha.as_deref().expect("a head")).await;
+    team.batch_when("the stored objection", |now| now.objectors == ["paula"]).await;
+    team.muster.world.sql(r#"UPDATE merge_batch SET objectors = '["paula","quinn"]'"#, ()).await;
+
+    team.muster.order("requeue", json!({ "batch_id": first.id })).await;
+
+    assert_eq!(team.opened_after(Some(&first)).await.earlier_objectors, ["paula", "quinn"]);
+}
+
+#[tokio::test]
 async fn a_hold_passes_the_requests_with_an_objection() {
     let team = Team::new(ForgeKind::GitHub).await;
     team.deploy("shop", "v2").await;

@@ -1,9 +1,10 @@
 //! Turns the values that a service copies into the edits and the conditions of its request.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use edits::Edit;
 use model::request::FileEdit;
+use serde_json::json;
 
 use super::{Plan, Planner, is_same_place};
 use crate::promotion::aliases::{self, FileEdits};
@@ -11,6 +12,7 @@ use crate::promotion::copied::{Copied, is_same_key};
 use crate::promotion::pairs::Service;
 use crate::promotion::trials::{self, Trial};
 use crate::promotion::{State, locks};
+use crate::versions::whole_value;
 
 impl Planner<'_> {
     pub(super) fn finish(&self, service: &Service, plan: &mut Plan) -> Result<(), String> {
@@ -31,13 +33,15 @@ impl Planner<'_> {
         }
 
         // A key that the request sets has its own condition.
-        let mut expects = Vec::new();
-        for condition in std::mem::take(&mut plan.expects) {
-            if !expects.contains(&condition) && !plan.values.iter().any(|one| is_same_place(one.place(), &condition)) {
-                expects.push(condition);
-            }
+        let mut set = BTreeMap::<_, Vec<&FileEdit>>::new();
+        for place in plan.values.iter().map(Copied::place) {
+            set.entry(steps_of(place)).or_default().push(place);
         }
-        plan.expects = expects;
+        let mut seen = BTreeSet::new();
+        plan.expects.retain(|condition| {
+            let is_set = set.get(&steps_of(condition)).into_iter().flatten().any(|place| is_same_place(place, condition));
+            !is_set && seen.insert(json!(condition).to_string())
+        });
         Ok(())
     }
 
@@ -68,4 +72,9 @@ impl Planner<'_> {
         plan.notes.extend(aliases::changed(&FileEdits { file, written, repeated, sides }, self.files, self.direction)?);
         Ok(())
     }
+}
+
+/// Equal for the same places, so that a plan with many keys need not compare each with each.
+fn steps_of(place: &FileEdit) -> String {
+    json!([place.path, whole_value(&place.edit.at)]).to_string()
 }

@@ -1,4 +1,4 @@
-//! Finds the parts of a file that give roles: a binding of Kubernetes, the users of EKS, or a policy of Argo CD.
+//! Finds the parts of a file that give roles: a role or a binding of Kubernetes, the users of EKS, or a policy of Argo CD.
 
 use serde_json::Value;
 
@@ -7,6 +7,8 @@ const LISTS: [&str; 3] = ["mapUsers", "mapRoles", "policy.csv"];
 /// The object with this key, or with this word in its `kind`, gives roles.
 const REFERENCE: &str = "roleRef";
 const KIND: &str = "RoleBinding";
+/// An object of such a kind says what the holders of a role may do.
+const ROLE_KINDS: [&str; 2] = ["Role", "ClusterRole"];
 
 /// Whether the line belongs to a part that gives roles.
 pub fn binds_role(line: &str) -> bool {
@@ -15,12 +17,17 @@ pub fn binds_role(line: &str) -> bool {
 }
 
 fn has_word(text: &str) -> bool {
-    LISTS.iter().chain(&[REFERENCE, KIND]).any(|word| text.contains(word))
+    let is_role = |line: &str| line.split_once("kind:").is_some_and(|(_, kind)| ROLE_KINDS.contains(&kind.trim()));
+    LISTS.iter().chain(&[REFERENCE, KIND]).any(|word| text.contains(word)) || text.lines().any(is_role)
+}
+
+fn has_kind(object: &Value) -> bool {
+    object["kind"].as_str().is_some_and(|kind| kind.contains(KIND) || ROLE_KINDS.contains(&kind))
 }
 
 /// A quick test before [`parts`]. An escape can hide a word.
 pub fn may_give_roles(text: &str) -> bool {
-    has_word(text) || text.contains('\\')
+    has_word(text) || text.contains("Role") || text.contains('\\')
 }
 
 /// The parts that give roles, in the order of the file. In a file that cannot be parsed, each document with such a word counts.
@@ -42,8 +49,8 @@ pub fn parts(path: &str, text: &str) -> Vec<Value> {
 fn collect(value: &Value, found: &mut Vec<Value>) {
     match value {
         Value::Object(members) => {
-            let has_kind = members.get("kind").and_then(Value::as_str).is_some_and(|kind| kind.contains(KIND));
-            if has_kind || members.contains_key(REFERENCE) {
+            // A patch of Kustomize names its object in `target`.
+            if has_kind(value) || has_kind(&value["target"]) || members.contains_key(REFERENCE) {
                 found.push(value.clone());
                 return;
             }
@@ -75,6 +82,9 @@ mod tests {
             ("a.yaml", "tag: v1\npolicy.csv: 'g, ann, role:admin'\n"),
             ("a.yaml", "tag: v1\nadmins: &admins [ann]\nmapUsers: *admins\n"),
             ("a.json", r#"{"tag": "v1", "items": [{"kind": "ClusterRole\u0042inding", "subjects": ["ann"]}]}"#),
+            ("a.yaml", "tag: v1\n---\nkind: ClusterRole\nrules: [{resourceNames: [ann]}]\n"),
+            ("a.yaml", "images: [{newTag: v1}]\npatches: [{target: {kind: RoleBinding}, patch: '[{op: add, value: ann}]'}]\n"),
+            ("a.tpl", "tag: v1\n---\n{{ if .on }}\nkind: Role\nrules: [ann]\n"),
             ("a.tpl", "tag: v1\n---\n{{ if .on }}\nkind: RoleBinding\nsubjects: [ann]\n"),
         ] {
             assert_ne!(parts(path, text), parts(path, &text.replace("ann", "eve")), "{text}");

@@ -1,7 +1,8 @@
 //! Finds a person's name in stored texts, in every spelling, and replaces it with a pseudonym.
 
+use icu_properties::CodePointMapData;
+use icu_properties::props::{GeneralCategory, GeneralCategoryGroup};
 use serde_json::Value;
-use unicode_normalization::char::is_combining_mark;
 
 use crate::ids::{SubjectId, composed, folded};
 use crate::paths::encoded;
@@ -212,6 +213,10 @@ pub fn is_word(text: &str, from: usize, to: usize) -> bool {
     let follows_encoded = matches!(before, [.., b'%', one, other] if one.is_ascii_hexdigit() && other.is_ascii_hexdigit());
     (follows_encoded || !text[..from].chars().next_back().is_some_and(char::is_alphanumeric))
         && !text[to..].chars().next().is_some_and(|next| next.is_alphanumeric() || is_combining_mark(next))
+}
+
+fn is_combining_mark(character: char) -> bool {
+    GeneralCategoryGroup::Mark.contains(CodePointMapData::<GeneralCategory>::new().get(character))
 }
 
 /// The LIKE pattern of a name. All characters except ASCII letters and digits may be written in several ways, so the pattern has a wildcard

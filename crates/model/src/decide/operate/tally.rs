@@ -32,7 +32,6 @@ impl Tally {
         self.key_hashes.entry(table.to_owned()).or_default().insert(hash(key))
     }
 
-    /// The answers of release 0.3.0 have no keys, so all their rows count.
     pub fn add(&mut self, mut later: Self) {
         for (table, count) in later.rows {
             let keys = later.key_hashes.remove(&table).unwrap_or_default();

@@ -12,14 +12,12 @@
 //! it may land, [`replacing`] which changes it replaces, and [`retention`] which marks no rule needs any more.
 
 mod holds;
-mod last_release;
 mod mark;
 mod places;
 pub mod replacing;
 pub mod retention;
 pub mod verdict;
 
-pub use last_release::complete_marks;
 pub use mark::{Mark, Meeting};
 pub use places::Terms;
 

@@ -66,8 +66,9 @@ async fn with_summaries(
 }
 
 pub(crate) async fn status(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {
-    // Release 0.3.0 ignores the query of this route, so no query is an error.
-    let has_lanes = Query::of(request, &["view"]).one_of("view", &["queue"]).is_some();
+    let mut query = Query::of(request, &["view"]);
+    let has_lanes = query.one_of("view", &["queue"]).is_some();
+    query.end()?;
     let status = shared::read::operate::status::status(&state.store).await.map_err(problems::store)?;
     let sight = Sight::of(state, caller).await?;
     let status = redact::status(&sight, status);

@@ -20,6 +20,7 @@ use shared::read::admit::failed_job::{failed_in_a_row, failed_job};
 use shared::read::admit::id_parts;
 use shared::read::admit::requests::{self as read, RequestView};
 use shared::read::claim::changes::{changes, skipped};
+use shared::read::marks;
 use shared::read::operate::waits::waits_for;
 use shared::read::secrets::AllPatterns;
 use shared::read::values::{Asked, apply};
@@ -133,6 +134,8 @@ pub(crate) async fn withdraw(state: &AdmitState, caller: &Caller, id: &str) -> A
     }
     may_withdraw(&sight, &request).map_err(problems::refused)?;
     let operation = request.operation_id;
+    let holds = if request.action == Action::Change { marks::holds(&state.store).await.map_err(problems::store)? } else { Vec::new() };
+    let ends_hold = holds.iter().any(|hold| hold.operation_id == operation);
     let transaction = Withdraw { operation: operation.clone(), actor: caller.principal.clone(), ending: WaitingEnd::Withdrawn };
     let outcome = caller.run(state, &transaction).await?;
     // The round makes the batch again, or sends again a value that the change has replaced.
@@ -157,7 +160,7 @@ pub(crate) async fn withdraw(state: &AdmitState, caller: &Caller, id: &str) -> A
     if let Ok(request) = stored(state, id).await
         && let Ok(details) = details(state, &sight, &request).await
     {
-        return answer::json(code, &redact::request(&sight, request, details));
+        return answer::json(code, &RequestAnswer { ends_hold, ..redact::request(&sight, request, details) });
     }
     answer::json(code, &Withdrawn { operation_id: operation.to_string(), status })
 }

@@ -36,7 +36,8 @@ pub async fn examine(store: &Store) -> Result<Vec<Check>, StoreError> {
         let problem = format!("nobody can approve these proposals, because their rule was renamed or removed: {}", first_of(&without_rule));
         checks.push(Check::warning("proposals", problem, format!("give the rule its old name in {FILE}, or run `muster withdraw`")));
     }
-    let is_nameless = |one: &&OpenProposal| rule_of(one).is_some_and(|rule| !rule.knows_sender(&one.principal, one.requester.as_ref()));
+    let is_nameless =
+        |one: &&OpenProposal| rule_of(one).is_some_and(|rule| !rule.knows_sender(&one.principal, one.requester.as_ref(), one.is_operator));
     let nameless = texts(open.iter().filter(is_nameless).map(|one| format!("{} (by {})", one.proposal_id, one.principal)));
     if !nameless.is_empty() {
         let problem = format!("nobody can approve these proposals, because Muster does not know who has asked: {}", first_of(&nameless));

@@ -1,4 +1,4 @@
-//! The doctor's checks of the rules: they are on where people sign in, current, possible to meet, and protected by the fence.
+//! The doctor's checks of the rules: they are on where people sign in, current, and possible to meet.
 
 use std::collections::BTreeSet;
 
@@ -8,7 +8,6 @@ use model::rules::{FILE, gitea_warnings};
 use model::state::Action;
 use shared::StoreError;
 use shared::read::admit::requests::{RequestFilter, requests};
-use shared::read::operate::doctor::fence::{ADD_FENCE, is_fenced};
 use shared::read::partitions::partitions;
 use shared::read::rules::rule_sets;
 use shared::read::siblings;
@@ -25,14 +24,6 @@ pub async fn examine(store: &Store, has_sign_in: bool) -> Result<Vec<Check>, Sto
     let files = rules_files(store).await?;
     let mut checks: Vec<Check> = files.iter().map(judge).collect();
     checks.extend(unmet_rules(store).await?);
-    if !files.is_empty() {
-        let problem = "the database has no fence, so an older version of Muster would admit requests without checking the rules";
-        checks.push(if is_fenced(store).await? {
-            Check::passed("schema.fence")
-        } else {
-            Check::failed("schema.fence", problem, ADD_FENCE)
-        });
-    }
     let open = partitions(store).await?.into_iter().filter(|one| one.closed_at.is_none()).map(|one| one.key);
     for key in open.filter(|key| files.iter().all(|file| file.partition != *key)) {
         let senders = senders_of_grants(store, &key).await?;

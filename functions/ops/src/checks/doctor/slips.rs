@@ -76,5 +76,6 @@ async fn of_rules(forge: &dyn Forge, partition: &Partition, set: &RuleSet, paths
 
     let todo = format!("correct or remove this pattern in {FILE} on the target branch");
     let missed = rules_file::missed(project.at(forge, &head), &set.rules, paths_of_places).await?;
-    Ok(missed.into_iter().map(|missed| Check::failed(name(partition), missed.sentence, &todo)).collect())
+    let sentences = missed.into_iter().map(|missed| missed.sentence).chain(set.missed_targets());
+    Ok(sentences.map(|sentence| Check::failed(name(partition), sentence, &todo)).collect())
 }

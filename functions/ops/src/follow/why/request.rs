@@ -34,6 +34,10 @@ pub(super) async fn why(relay: &Relay, operation: &OperationId) -> Result<Option
                 why.reason = format!("{}; {warning}", why.reason);
                 why.facts.get_or_insert_default().warning = Some(warning);
             }
+            if let Some(smaller) = &situation.smaller_batches {
+                why.reason = format!("{}; {}, unless an operator resumes the partition", why.reason, smaller.in_words(&smaller.until));
+                why.facts.get_or_insert_default().smaller_batches = Some(smaller.clone());
+            }
             why.facts.get_or_insert_default().partition = Some(request.partition.clone());
             why
         }
@@ -251,7 +255,7 @@ fn passed_over(request: &RequestView, plan: &Plan) -> Why {
         };
         return say("other_turn", json!("the next round"), reason, "the next round ends; the round after it may take this request");
     }
-    let limits = &plan.partition.settings.limits;
+    let limits = plan.seen.limits;
     let reason = format!(
         "the next round is full before request {id}: its place is {}, and a round takes {} requests and {} bytes",
         place + 1,

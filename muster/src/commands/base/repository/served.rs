@@ -65,7 +65,7 @@ impl Served {
         let listed = ask(client, &ListPartitions {}).await?.typed;
         let removed = listed.removed.into_iter().map(|one| (one, true));
         Ok(Self::without_targets(
-            listed.forge_url,
+            Some(listed.forge_url),
             listed.partitions.into_iter().map(|one| (one, false)).chain(removed).map(|(one, is_removed)| RepositoryPart {
                 is_removed,
                 former_names: one.former_projects,

@@ -51,6 +51,11 @@ impl Checkout {
         Ok(folders)
     }
 
+    pub fn starting_with(&self, start: &str) -> impl Iterator<Item = &String> {
+        let first = self.paths.partition_point(|path| path.as_str() < start);
+        self.paths[first..].iter().take_while(move |path| path.starts_with(start))
+    }
+
     pub fn text(&self, path: &str) -> Result<String, String> {
         let path = self.root.join(path);
         let file = fs::symlink_metadata(&path).map_err(|why| why.to_string())?;

@@ -92,14 +92,13 @@ impl Choice {
         Ok(Self::survey(folder)?.found.iter().map(|one| json!(one.place)).collect())
     }
 
-    /// Each file that names persons or binds roles, also if no place can read it. It prints nothing.
-    pub(super) fn files_with_persons(folder: &Path) -> Result<BTreeSet<String>, Failure> {
-        let Self { found, paths, other_files, .. } = Self::survey(folder)?;
-        let listed = found.into_iter().flat_map(|one| one.listed).map(|entry| entry.path);
-        Ok(listed.chain(paths.into_values().flatten()).chain(other_files).collect())
+    /// Each file that names persons or binds roles, also if no place can read it.
+    pub(super) fn files_with_persons(&self) -> BTreeSet<String> {
+        let listed = self.found.iter().flat_map(|one| &one.listed).map(|entry| &entry.path);
+        listed.chain(self.paths.values().flatten()).chain(&self.other_files).cloned().collect()
     }
 
-    fn survey(folder: &Path) -> Result<Self, Failure> {
+    pub(super) fn survey(folder: &Path) -> Result<Self, Failure> {
         let checkout = Checkout::open(folder).map_err(|why| Failure::new(Kind::Usage, format!("{}: {why}", folder.display())))?;
         let (lists, mut evidence) = evidence::gather(&checkout);
         let mut found = Vec::new();
@@ -118,8 +117,7 @@ impl Choice {
             }
             has_required = if requires { has_required } else { found.len() > before };
         }
-        for at in 0..found.len() {
-            let note = notes::requirement(&found, at);
+        for (at, note) in notes::requirements(&found).into_iter().enumerate() {
             found[at].notes.extend(note);
         }
         evidence.leave_out_others(&checkout, &found.iter().flat_map(|one| &one.listed).map(|entry| &entry.path).collect());

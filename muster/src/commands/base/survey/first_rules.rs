@@ -46,6 +46,8 @@ const JOB_TOKEN: &str = "deploy-jobs";
 /// The repository and the people that the rules are for.
 pub struct RulesFor<'a> {
     pub checkout: &'a Path,
+    /// What the caller has found in the checkout already. It takes long to read a large one again.
+    pub surveyed: Option<&'a Choice>,
     pub places: &'a [Value],
     /// The prefixes that the partitions may change. An empty one is the whole repository.
     pub allowed: &'a [String],
@@ -159,7 +161,11 @@ impl FirstRules {
     pub fn new(wanted: &RulesFor<'_>) -> Result<Self, Failure> {
         let wrong = |why: String| Failure::new(Kind::Usage, why);
         let checkout = Checkout::open(wanted.checkout).map_err(|why| wrong(format!("{}: {why}", wanted.checkout.display())))?;
-        let files_with_persons = paths::outside_places(wanted.allowed, wanted.places, Choice::files_with_persons(wanted.checkout)?);
+        let with_persons = match wanted.surveyed {
+            Some(choice) => choice.files_with_persons(),
+            None => Choice::survey(wanted.checkout)?.files_with_persons(),
+        };
+        let files_with_persons = paths::outside_places(wanted.allowed, wanted.places, with_persons);
         let files = ValueFile::all(&checkout, wanted.allowed);
         let deploys = DeployPaths::of(wanted.allowed, wanted.places, &files_with_persons, &files);
         let version_keys = keys::of_versions(wanted.checkout, &checkout, &deploys);

@@ -90,7 +90,8 @@ fn read(checkout: &Checkout, evidence: &Evidence, place: &Draft) -> Result<Match
     let places = Places::parse(&json!([alone])).map_err(|problems| problems.join("; "))?;
     let mut found = Matches { place: place.clone(), ..Matches::default() };
     let mut entries = Vec::new();
-    for path in checkout.paths.iter().filter(|path| places.is_source(path, None)) {
+    let start = place.path.split(['{', '*']).next().unwrap_or_default();
+    for path in checkout.starting_with(start.trim_end_matches('/')).filter(|path| places.is_source(path, None)) {
         let Ok(text) = checkout.text(path).map_err(|why| found.unreadable.push(format!("{path}: {why}"))) else { continue };
         let reading = places.read(path, &text);
         // A part with a known person may hide an access. It stays in the place, so that a maintainer repairs it.

@@ -41,11 +41,18 @@ pub fn refused_grant(checkout: &Checkout, places: &Places, entries: &[Entry]) ->
     })
 }
 
-/// Suggests `requires` for the place with this index, if each of its persons is also in the target of a folder above the entry.
-pub fn requirement(all: &[Matches], at: usize) -> Option<String> {
-    let inner = all.get(at).filter(|inner| inner.place.requires.is_none())?;
-    let mut others = all.iter().enumerate().filter(|(other, outer)| *other != at && outer.place.requires.is_none());
-    others.find_map(|(other, outer)| {
+/// For each place, suggests `requires` if each of its persons is also in the target of a folder above the entry.
+pub fn requirements(all: &[Matches]) -> Vec<Option<String>> {
+    let has_folders = |outer: &Matches| split(&outer.place.path).0.last().is_some_and(|folder| folder.starts_with('{'));
+    let outers = Vec::from_iter(all.iter().enumerate().filter(|(_, outer)| outer.place.requires.is_none() && has_folders(outer)));
+    all.iter().enumerate().map(|(at, inner)| requirement(inner, at, &outers)).collect()
+}
+
+fn requirement(inner: &Matches, at: usize, outers: &[(usize, &Matches)]) -> Option<String> {
+    if inner.place.requires.is_some() {
+        return None;
+    }
+    outers.iter().filter(|(other, _)| *other != at).find_map(|(other, outer)| {
         let members: Vec<String> = requiring(inner, outer)?.iter().map(|(name, value)| format!("`{name}: {value}`")).collect();
         Some(format!(
             "each person here is also in place {}. To let a grant add the person there, and a revoke there remove these entries, set {}",

@@ -14,7 +14,7 @@ use places::Places;
 
 use super::checkout::Checkout;
 use crate::client::failure::{Failure, Kind};
-use crate::screen::Screen;
+use crate::screen::{Screen, width};
 
 /// Rows of the table that a person gets to see.
 const ROWS_MAX: usize = 30;
@@ -96,7 +96,7 @@ pub fn offer(root: &Path, agrees: impl FnOnce() -> bool, screen: &Screen) -> Res
 
 fn show(table: &Table, screen: &Screen) {
     let declared: Vec<&Line> = table.lines.iter().filter(|line| line.part.is_some()).collect();
-    let width = declared.iter().take(ROWS_MAX).map(|line| line.service.chars().count()).max().unwrap_or(0);
+    let widest = declared.iter().take(ROWS_MAX).map(|line| width(&line.service)).max().unwrap_or(0);
     for line in declared.iter().take(ROWS_MAX) {
         let mut cells = Vec::new();
         for cell in &line.cells {
@@ -104,7 +104,8 @@ fn show(table: &Table, screen: &Screen) {
             let inherited = if cell.is_inherited { " (inherited)" } else { "" };
             cells.push(format!("{} {value}{inherited}", cell.environment.as_deref().unwrap_or_default()));
         }
-        screen.progress(&format!("  {:width$}  {}: {}", line.service, line.row.key, cells.join(", ")));
+        let gap = " ".repeat(widest - width(&line.service));
+        screen.progress(&format!("  {}{gap}  {}: {}", line.service, line.row.key, cells.join(", ")));
     }
     if declared.len() > ROWS_MAX {
         screen.progress(&format!("  and {} more rows", declared.len() - ROWS_MAX));

@@ -46,7 +46,7 @@ fn words(name: &str) -> Vec<String> {
 }
 
 fn ends_with(name: &str, known: &str) -> bool {
-    words(name).last().is_some_and(|last| known.split_whitespace().any(|word| word == last))
+    words(name).last().is_some_and(|last| known.contains(last.as_str()) && known.split(' ').any(|word| word == last))
 }
 
 pub fn is_people(name: &str) -> bool {

@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use api::deploys::{self, ChangedValue, TriedRollback};
+use api::ops::orders::TryRollback;
 use api::values::{NoValue, RefusedValue};
 use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::Rollback;
 use crate::client::failure::{Failure, Kind};
@@ -35,13 +36,13 @@ pub(super) async fn checked_plan(
     if plan.was_sent {
         return Ok((plan, vec!["This rollback was sent before with the same --key, so nothing more changes.".to_owned()]));
     }
-    let mut trial = tried(client, &plan.target_key, json!({ "change": plan.change })).await;
+    let mut trial = tried(client, of_plan(&plan)).await;
     if trial.as_ref().is_ok_and(|trial| trial.rejection.is_some()) {
         // The trial may have read commits that the plan did not know. A new plan has them, or names the one that is in the way.
         let newer = read_plan(client, query, None).await.map_err(with_next_step)?;
         if newer.change != plan.change {
             plan = newer;
-            trial = tried(client, &plan.target_key, json!({ "change": plan.change })).await;
+            trial = tried(client, of_plan(&plan)).await;
         }
     }
     let failed = |one: &ChangedValue| {
@@ -84,12 +85,12 @@ async fn fresh_plan(client: &Client, rollback: &Rollback, query: &Parameters, ke
     let is_missing = |planned: &Result<deploys::Rollback, Failure>| matches!(planned, Err(failure) if failure.kind() == Kind::NotFound);
     let named = |key: &str| Reading::default().edit(&Location::current()?, &rollback.named, assignment::place(key)?, edits::Action::Unset);
 
-    let mut read = tried(client, target, json!({ "path": path })).await;
+    let mut read = tried(client, of_file(target, path)).await;
     let mut planned = plan().await;
     if is_missing(&planned)
         && let Some(Ok(file)) = rollback.only_key.as_deref().map(named)
     {
-        read = tried(client, target, json!({ "path": path, "place": json!(file.edit).to_string() })).await;
+        read = tried(client, TryRollback { place: Some(json!(file.edit).to_string()), ..of_file(target, path) }).await;
         planned = plan().await;
     }
 
@@ -109,9 +110,15 @@ fn not_sent(failure: &Failure) -> Failure {
     Failure::new(Kind::Unavailable, format!("nothing was sent: {}", failure.message())).then(NEXT_STEP)
 }
 
-async fn tried(client: &Client, target: &str, mut order: Value) -> Result<TriedRollback, Failure> {
-    order["action"] = json!("try_rollback");
-    order["target_key"] = json!(target);
+fn of_file(target: &str, path: &str) -> TryRollback {
+    TryRollback { target_key: target.to_owned(), path: Some(path.to_owned()), ..TryRollback::default() }
+}
+
+fn of_plan(plan: &deploys::Rollback) -> TryRollback {
+    TryRollback { target_key: plan.target_key.clone(), change: Some(plan.change.clone()), ..TryRollback::default() }
+}
+
+async fn tried(client: &Client, order: TryRollback) -> Result<TriedRollback, Failure> {
     let answer = tokio::time::timeout(TRIAL_LIMIT, client.read_order(&order)).await;
     Ok(answer.map_err(|_| Failure::new(Kind::Unavailable, "there was no answer in time"))??.typed)
 }
@@ -129,7 +136,7 @@ fn with_next_step(failure: Failure) -> Failure {
 pub(super) async fn read_files(client: &Client, found: &InEnvironment) -> Result<(), Failure> {
     let paths: BTreeSet<&str> = found.keys().into_iter().map(|(path, _)| path).collect();
     for path in paths {
-        match tried(client, &found.to.target, json!({ "path": path })).await {
+        match tried(client, of_file(&found.to.target, path)).await {
             Err(failure) if is_unread(&failure) => return Err(not_sent(&failure)),
             // In an outage of the forge, the hold must still begin. The trial of the plan says what was not checked.
             Err(_) => break,

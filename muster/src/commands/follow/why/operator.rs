@@ -35,6 +35,9 @@ pub fn tell(why: &Why, id: &str, request: Option<&RequestAnswer>, screen: &Scree
     if why.code != "ended" {
         screen.say(&format!("Next: {}", next(why, id, request).unwrap_or_else(|| plain(&why.next, screen))));
     }
+    if let Some(WhyFacts { smaller_batches: Some(smaller), partition: Some(partition), .. }) = &why.facts {
+        screen.say(&format!("Note: {}", describe::smaller_batches(smaller, partition)));
+    }
     if let Some(request) = request.filter(|request| request.keeps_hold) {
         screen.say(&describe::kept_hold(request, screen));
     }

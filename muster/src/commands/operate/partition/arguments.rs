@@ -81,7 +81,7 @@ pub struct SetPartition {
     #[arg(long, value_name = "WINDOW")]
     pub freeze: Vec<String>,
     /// Time zone of the freeze windows, such as Europe/Berlin or UTC
-    #[arg(long, alias = "timezone", value_name = "ZONE")]
+    #[arg(long, value_name = "ZONE")]
     pub time_zone: Option<String>,
     /// Remove all freeze windows
     #[arg(long, conflicts_with = "freeze")]

@@ -54,16 +54,18 @@ pub async fn remove(client: &Client, RemovePartition { named, signed, yes }: Rem
         }
         // The last call knows only what the earlier ones have left.
         let left_open = answered.more.left_open.clone();
+        let is_complete = left_open.is_empty();
         answered.update(|answer| answer.more = Removal { lost_ends: Vec::from_iter(ends), left_open, ..plan.typed.more });
         answered.print(screen, |answer, screen| {
             screen.say(&format!("Removed the partition `{name}`. `muster log` still has its records."));
             for address in &answer.more.left_open {
-                screen.say(&format!(
-                    "Warning: Muster could not confirm that {address} is closed. If it is open, close it: it can still merge."
-                ));
+                screen.say(&format!("Muster could not confirm that {address} is closed. If it is open, close it: it can still merge."));
             }
         });
-        return Ok(());
+        if is_complete {
+            return Ok(());
+        }
+        return Err(Failure::new(Kind::No, format!("a merge request of the partition {name} may still be open")).shown());
     }
     Err(Failure::new(Kind::No, format!("the partition {name} is closed, but not removed yet")).then("Run the command again."))
 }

@@ -60,7 +60,7 @@ pub async fn run(client: &Client, switch: Switch, screen: &Screen) -> Result<(),
 async fn set(client: &Client, Order { partition, signed }: &Order, state: State, screen: &Screen) -> Result<(), Failure> {
     let partition = &repository::partition(client, partition.as_deref()).await?;
     let on = state == State::On;
-    let mut answered = order(client, &orders::SetRules { partition: partition.clone(), on: Some(on), await_file: false }, signed).await?;
+    let mut answered = order(client, &orders::SetRules { partition: partition.clone(), on, await_file: false }, signed).await?;
     repository::name_in_order(client, partition, &mut answered.json, screen).await;
     answered.print(screen, |answer, screen| {
         screen.say(&match &answer.after {

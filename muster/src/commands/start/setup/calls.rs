@@ -67,7 +67,7 @@ fn wish(plan: &Plan) -> SetPartition {
         require_rules: plan.requires_rules,
         project: Some(plan.project.path.clone()),
         target_branch: Some(plan.project.target_branch.clone()),
-        allowed_prefixes: plan.allowed.clone(),
+        allowed_prefixes: (!plan.allowed.is_empty()).then(|| plan.allowed.clone()),
         no_access: Some(plan.no_access.clone()),
         settings: Map::from_iter(settings.map(|(name, value)| (name.to_owned(), value))),
         ..SetPartition::default()
@@ -105,7 +105,7 @@ async fn record(client: &Client, partition: &str, screen: &Screen) -> Result<Ado
 
 /// A target for an example.
 pub async fn first_target(client: &Client, partition: &str) -> Result<Option<String>, Failure> {
-    let targets = ask(client, &ListTargets { partition: Some(partition.to_owned()), after: None }).await?.typed.targets;
+    let targets = ask(client, &ListTargets { partition: Some(partition.to_owned()), ..ListTargets::default() }).await?.typed.targets;
     Ok(targets.into_iter().map(|one| one.target_key).find(|name| !is_no_target(name)))
 }
 

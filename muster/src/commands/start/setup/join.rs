@@ -43,7 +43,7 @@ impl Join<'_> {
     /// `remember` lets later commands find the server. It runs when the server has the repository. A second run continues an interrupted one.
     pub async fn run(&self, remember: impl FnOnce() -> Result<(), Failure>) -> Result<(), Failure> {
         let Self { client, options, remote, screen, .. } = *self;
-        let PartitionList { partitions: all, forge_url, .. } = ask(client, &ListPartitions {}).await?.typed;
+        let PartitionList { partitions: all, .. } = ask(client, &ListPartitions {}).await?.typed;
         let known = self.known(&all).await?;
         let name = known.map_or_else(|| free_name(&self.project.path, &all), |known| known.partition.clone());
         let mut plan = None;
@@ -53,7 +53,6 @@ impl Join<'_> {
                 return Err(Failure::new(Kind::No, why).then(&format!("To open it: muster partition set {name} --closed false -m REASON")));
             }
             Some(known) => known::say_that_it_stays(known, screen),
-            None if forge_url.is_none() => return Err(client.missing_member("forge_url").await),
             None => plan = Some(self.plan(&name, &all).await?),
         }
         if options.dry_run {

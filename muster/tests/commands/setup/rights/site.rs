@@ -140,7 +140,6 @@ fn command(checkout: &Checkout, line: &str) -> Command {
 /// Commits the rules as `setup --team` has written them.
 async fn set_up_team(checkout: &Checkout, people: &Issuer) {
     let journey = &checkout.journey;
-    migrations::set_fence(journey.world.url(), &[], migrations::Fence::On).await.expect("the database answers");
     let port = ClosedPort::reserve();
     let line = format!(
         "setup --team --yes --public-url https://{} --issuer {} --provider dex --client-id page --members acme --operators acme:operators",

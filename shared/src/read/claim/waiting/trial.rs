@@ -4,11 +4,13 @@ use std::collections::BTreeMap;
 
 use model::decide::claim::claim_set::{Candidate, Chosen, ClaimLimits, unblocked};
 use model::decide::claim::outage::{ForTrial, Kind, Trials, choose_trial};
-use model::decide::values::order::replacing::{by_change, may_go_before};
-use model::decide::values::order::{Stage, complete_marks};
+use model::decide::values::order::replacing::{by_change, may_expect_result, may_go_before};
+use model::decide::values::order::{Mark, Stage};
 use model::ids::{OperationId, PartitionKey};
 use model::moment::Moment;
+use model::request::Change;
 use model::rows::FromRow;
+use model::state::Action;
 use serde_json::json;
 
 use super::{Claimable, LOOKED_AT_MAX, READ_OLDEST_REVOKES, READ_OLDEST_WAITING, Rows, Seen, Waiting, add_paths, waiting_holds};
@@ -17,15 +19,16 @@ use crate::packet::CHUNK;
 use crate::read::marks::READ_MARKS_BESIDE;
 use crate::sql::sql;
 
-/// Release 0.6.0 does not count a failed trial, so the code of the last batch also shows one.
 const READ_LAST_TRIES: &str = sql!(
     "/* claim.read_last_tries */ SELECT request.operation_id, request.action = {Action::Change} AS is_change, \
         request.batch_id IS NOT NULL AS was_in_batch, request.updated_at AS waits_since, \
-        {HAS_FAILED_ALONE} OR request.code <=> 'pipeline_fails_everybody' AS has_failed_alone \
+        {HAS_FAILED_ALONE} AS has_failed_alone \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS asked \
     STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = asked.operation_id \
     STRAIGHT_JOIN merge_batch_request waiting FORCE INDEX (uk_operation_id) ON waiting.operation_id = asked.operation_id"
 );
+
+const READ_CONTENT: &str = "/* claim.read_content */ SELECT content FROM operation_content WHERE operation_id = ?";
 
 #[derive(FromRow)]
 struct LastTry {
@@ -113,16 +116,40 @@ async fn going_first<R: Rows + Send>(rows: &mut R, mut changes: Vec<Candidate>) 
     }
     changes.truncate(CHUNK);
     let ids = json!(changes.iter().map(|change| &change.operation).collect::<Vec<_>>()).to_string();
-    let marks = complete_marks(rows.read(READ_MARKS_BESIDE, (ids,).into()).await?)?;
+    let marks: Vec<Mark> = rows.read(READ_MARKS_BESIDE, (ids,).into()).await?;
     let oldest_first = by_change(marks.iter().filter(|mark| mark.stage() == Stage::Waiting));
 
-    changes.retain(|change| {
-        let Some(position) = oldest_first.iter().position(|marked| marked[0].operation_id == change.operation) else { return false };
+    let mut going = Vec::new();
+    'changes: for change in changes {
+        let Some(position) = oldest_first.iter().position(|marked| marked[0].operation_id == change.operation) else { continue };
         let own = &oldest_first[position];
-        let mut in_the_way = oldest_first[..position].iter().filter(|older| older.iter().any(|old| own.iter().any(|new| new.touches(old))));
-        in_the_way.all(|older| may_go_before(own, older))
-    });
-    Ok(changes)
+        let has_condition = own.iter().flat_map(|mark| &mark.terms.places).any(|place| place.expects.is_some());
+
+        for older in &oldest_first[..position] {
+            if !older.iter().any(|old| own.iter().any(|new| new.touches(old))) {
+                continue;
+            }
+            if !may_go_before(own, older) {
+                continue 'changes;
+            }
+            if has_condition && may_need_result(rows, &change.operation, &older[0].operation_id).await? {
+                continue 'changes;
+            }
+        }
+        going.push(change);
+    }
+    Ok(going)
+}
+
+async fn may_need_result<R: Rows + Send>(rows: &mut R, later: &OperationId, older: &OperationId) -> Result<bool, StoreError> {
+    let (Some(later), Some(older)) = (content(rows, later).await?, content(rows, older).await?) else { return Ok(true) };
+    Ok(may_expect_result(&later, &older))
+}
+
+async fn content<R: Rows + Send>(rows: &mut R, change: &OperationId) -> Result<Option<Change>, StoreError> {
+    let Some((content,)) = rows.read::<(String,)>(READ_CONTENT, (change,).into()).await?.pop() else { return Ok(None) };
+    let corrupt = |why| StoreError::corrupt(format!("the content of request {change}: {why}"));
+    Change::from_stored(Action::Change, &content).map(Some).map_err(corrupt)
 }
 
 async fn oldest<R: Rows + Send>(

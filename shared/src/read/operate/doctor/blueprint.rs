@@ -1,6 +1,8 @@
 //! The tables that `doctor` expects, read from `migrations/schema.sql`.
 
 const SCHEMA: &str = include_str!("../../../../../migrations/schema.sql");
+/// `doctor` expects no table below this line, so that it also works on the schema of the next release.
+const UNUSED_TABLES: &str = "-- 8. Tables that the next release drops";
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Key {
@@ -36,7 +38,7 @@ impl Blueprint {
         let mut all = Self::default();
         let mut table = None;
 
-        for line in SCHEMA.lines() {
+        for line in SCHEMA.lines().take_while(|line| *line != UNUSED_TABLES) {
             if let Some(number) = line.strip_prefix("-- Newest migration: ") {
                 all.version = number.parse().unwrap_or_default();
             } else if let Some(rest) = line.strip_prefix("CREATE TABLE ") {

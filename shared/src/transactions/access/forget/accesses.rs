@@ -3,11 +3,7 @@
 //!
 //! Deletes the contents of these requests, because no request for a forgotten person can be repeated.
 
-use std::collections::BTreeSet;
-
 use model::decide::operate::forgotten::Forgotten;
-use model::ids::pair_key;
-use serde_json::json;
 
 use super::rows::Rewrites;
 use crate::error::StoreError;
@@ -26,12 +22,6 @@ const FIND_ACCESSES: &str = sql!(
         SELECT target_key, 1 AS has_access FROM binding FORCE INDEX (PRIMARY) WHERE subject_id = ? AND target_key > ? \
         UNION ALL SELECT target_key, 0 FROM operation FORCE INDEX (idx_subject_target) \
         WHERE subject_id = ? AND target_key > ? AND action = {Action::Change}) AS named GROUP BY target_key ORDER BY target_key LIMIT ?"
-);
-
-const DELETE_PAIRS: &str = sql!(
-    "/* forget.delete_pairs */ \
-    DELETE pair FROM JSON_TABLE(?, '$[*]' COLUMNS (pair_key {KEY} PATH '$')) AS j \
-    STRAIGHT_JOIN change_pair pair FORCE INDEX (PRIMARY) ON pair.pair_key = j.pair_key"
 );
 
 const FIND_REQUESTS: &str = "/* forget.find_requests */ \
@@ -74,8 +64,7 @@ pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str
     let mut kept: Vec<u64> = requests.iter().filter_map(|request| request.1).collect();
     kept.sort_unstable();
     let ids: Vec<&String> = requests.iter().map(|request| &request.0).collect();
-    let pairs: BTreeSet<String> = targets.iter().map(|(target, _)| pair_key(name, target)).collect();
-    let mut writes: Vec<Statement> = vec![(DELETE_PAIRS, (json!(pairs).to_string(),).into())];
+    let mut writes: Vec<Statement> = Vec::new();
     writes.extend(in_chunks(DELETE_KEPT_ROWS, &kept, |rows| (rows,), None));
     writes.extend(in_chunks(DELETE_CONTENTS, &ids, |ids| (ids,), None));
     writes.extend(in_chunks(DELETE_PATHS, &ids, |ids| (ids,), None));

@@ -1,4 +1,4 @@
-//! Deletes the keys of revokes that have made no request, if their caller, their text, their subject or their refusal has the name. No other row
+//! Deletes the keys of calls that have made no request, if their caller, their text, their subject or their refusal has the name. No other row
 //! depends on such a key, and its hash would confirm a guessed name.
 
 use model::decide::operate::forgotten::Forgotten;

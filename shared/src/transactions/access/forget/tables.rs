@@ -74,8 +74,7 @@ macro_rules! rows_of {
 
 const REWRITE_PARTITION: &str = sql!(
     "/* forget.rewrite_partition */ \
-    UPDATE merge_partition SET pause_cause = IF(pause_checksum = {PAUSE_CHECKSUM}, pause_cause, NULL), \
-        pause_by = ?, pause_reason = ?, pause_checksum = {PAUSE_CHECKSUM}, version = version + 1 \
+    UPDATE merge_partition SET pause_by = ?, pause_reason = ?, pause_checksum = {PAUSE_CHECKSUM}, version = version + 1 \
     WHERE partition_key = ? AND version = ?"
 );
 

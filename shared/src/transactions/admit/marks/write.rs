@@ -27,14 +27,12 @@ const EXPECT_LAST_MARKS: &str = sql!(
         ON mark.path = asked.path AND mark.partition_key = asked.partition_key AND mark.position >= asked.position"
 );
 
-/// It needs no guard of its own, because the transaction closes the request at the version read. It also stores the terms, because a mark
-/// of release 0.1.0 (a482c83) has none.
+/// It needs no guard of its own, because the transaction closes the request at the version read.
 const KEEP_REPLACED_MARKS: &str = sql!(
     "/* admit.keep_replaced_marks */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$.id', path {FILE_PATH} PATH '$.path', \
-        terms LONGTEXT PATH '$.terms')) AS asked \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$.id', path {FILE_PATH} PATH '$.path')) AS asked \
     STRAIGHT_JOIN place_mark mark FORCE INDEX (PRIMARY) ON mark.operation_id = asked.operation_id AND mark.path = asked.path \
-    SET mark.may_return = 1, mark.terms = asked.terms, mark.version = mark.version + 1"
+    SET mark.may_return = 1, mark.version = mark.version + 1"
 );
 
 const DELETE_OBSOLETE_MARKS: &str = sql!(
@@ -57,18 +55,19 @@ impl Marks {
         // Only a mark with a position can stand for the deleted marks of requests.
         let is_followed = |old: &Mark| new.iter().any(|mark| mark.is_in_file_of(old) && (mark.status.is_some() || old.status.is_none()));
         let obsolete = stored.iter().filter(|old| is_followed(old) && is_obsolete(old, &self.all));
-        writes.extend(by_key(DELETE_OBSOLETE_MARKS, obsolete, |old| json!({ "id": old.operation_id, "path": old.path })));
+        writes.extend(by_key(DELETE_OBSOLETE_MARKS, obsolete));
         writes
     }
 }
 
 /// Notes that the values of these marks may return.
 pub(in crate::transactions::admit) fn keep_replaced<'m>(marks: impl Iterator<Item = &'m Mark>) -> Option<Statement> {
-    by_key(KEEP_REPLACED_MARKS, marks, |old| json!({ "id": old.operation_id, "path": old.path, "terms": json!(old.terms).to_string() }))
+    by_key(KEEP_REPLACED_MARKS, marks)
 }
 
 /// A write of these marks in the order of their keys, if there are any.
-fn by_key<'m>(sql: &'static str, marks: impl Iterator<Item = &'m Mark>, item: impl Fn(&Mark) -> Value) -> Option<Statement> {
+fn by_key<'m>(sql: &'static str, marks: impl Iterator<Item = &'m Mark>) -> Option<Statement> {
+    let item = |mark: &Mark| json!({ "id": mark.operation_id, "path": mark.path });
     let items: BTreeMap<_, Value> = marks.map(|mark| ((&mark.operation_id, &mark.path), item(mark))).collect();
     (!items.is_empty()).then(|| (sql, (json!(Vec::from_iter(items.values())).to_string(),).into()))
 }

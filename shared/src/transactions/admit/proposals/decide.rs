@@ -250,7 +250,7 @@ impl Decide {
         {
             return Ok(refused(Ending::RuleChanged, format!("the rule {} now {mismatch}", rule.name)));
         }
-        if !rule.knows_sender(&heading.principal, proposal.requester.as_ref()) {
+        if !rule.knows_sender(&heading.principal, proposal.requester.as_ref(), content.is_operator) {
             let message = format!(
                 "{} is no person, and the rule {} does not name it, so an approver may have asked; sign in, and ask again",
                 heading.principal, rule.name

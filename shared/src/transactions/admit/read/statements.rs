@@ -102,7 +102,7 @@ pub(super) const READ_GRANTS: &str = sql!(
         = CONVERT(CONCAT('vanished:', REPLACE(binding.granted_by_operation_id, '-', '')) USING ascii) COLLATE ascii_bin"
 );
 
-/// Release 0.5.0 does not read `revoke_key`, so it can admit a request under a key of that table. The request then counts.
+/// A key can be in both tables: one copy of a call was refused while another was admitted. The request then counts.
 pub(super) const READ_KNOWN_KEYS: &str = sql!(
     "/* admit.read_known_keys */ \
     SELECT asked.position, COALESCE(known.payload_hash, revoke_key.payload_hash) AS payload_hash, \
@@ -115,7 +115,7 @@ pub(super) const READ_KNOWN_KEYS: &str = sql!(
     LEFT JOIN revoke_key FORCE INDEX (PRIMARY) \
         ON revoke_key.principal = asked.principal AND revoke_key.request_key = asked.request_key \
     LEFT JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = COALESCE(known.operation_id, revoke_key.operation_id) \
-    WHERE request.operation_id IS NOT NULL OR revoke_key.proposal_id IS NOT NULL"
+    WHERE request.operation_id IS NOT NULL OR revoke_key.proposal_id IS NOT NULL OR revoke_key.refusal IS NOT NULL"
 );
 
 /// The first and the last turn of one caller's waiting requests in the partition of a target.

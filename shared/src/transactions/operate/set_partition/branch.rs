@@ -15,8 +15,8 @@ const FIND_ON_BRANCH: &str = "/* set_partition.find_on_branch */ SELECT partitio
     WHERE target_branch = ? AND (LOWER(project) = LOWER(?) OR project_id = ?) AND partition_key <> ? LIMIT 1";
 
 const COPY_RULES: &str = "/* set_partition.copy_rules */ \
-    INSERT INTO rule_set (partition_key, commit_sha, blob_id, content, full_blob_id, newer_blob_id, full_content, confirmed_at, problem) \
-    SELECT ?, commit_sha, blob_id, content, full_blob_id, newer_blob_id, full_content, confirmed_at, problem \
+    INSERT INTO rule_set (partition_key, commit_sha, blob_id, content, confirmed_at, problem) \
+    SELECT ?, commit_sha, blob_id, content, confirmed_at, problem \
     FROM rule_set WHERE partition_key = ?";
 
 const COPY_OWNERS: &str = "/* set_partition.copy_owners */ \

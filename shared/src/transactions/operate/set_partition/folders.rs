@@ -24,7 +24,7 @@ const READ_PATHS: &str = sql!(
     LEFT JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = request.subject_id AND binding.target_key = request.target_key \
         AND binding.status NOT IN ({AccessStatus::Rejected}, {AccessStatus::Closed}) \
         AND p.operation_id IN (binding.operation_id, binding.granted_by_operation_id) \
-    WHERE p.partition_key = ? AND p.path LIKE ? AND p.path NOT LIKE '/%' AND p.path NOT LIKE '.git/%'"
+    WHERE p.partition_key = ? AND p.path LIKE ? AND p.path NOT LIKE '.git/%'"
 );
 
 const READ_OPEN_CHANGES: &str = sql!(
@@ -33,7 +33,7 @@ const READ_OPEN_CHANGES: &str = sql!(
     STRAIGHT_JOIN merge_batch_request waiting FORCE INDEX (uk_operation_id) ON waiting.operation_id = request.operation_id \
     STRAIGHT_JOIN request_path p FORCE INDEX (PRIMARY) ON p.operation_id = request.operation_id \
     WHERE request.status IN ({OperationStatus::Waiting}, {OperationStatus::InBatch}, {OperationStatus::Failed}) \
-        AND request.action = {Action::Change} AND request.partition_key = ? AND p.path NOT LIKE '/%'"
+        AND request.action = {Action::Change} AND request.partition_key = ?"
 );
 
 /// The files of the replaced changes whose values may return.

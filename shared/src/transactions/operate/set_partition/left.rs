@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use model::decide::values::order::replacing::returns;
-use model::decide::values::order::{Stage, complete_marks};
+use model::decide::values::order::{Mark, Stage};
 use model::ids::{OperationId, PartitionKey};
 use model::paths::is_allowed;
 use model::settings::Settings;
@@ -43,7 +43,7 @@ pub(super) async fn leave(tx: &mut Tx<'_>, own: &Partition, branch: &[Partition]
     let name = names(&own.settings).remove(0);
     let mut marks = tx.rows::<MovingMark>(READ_MARKS, (&name, "%", &own.key)).await?;
     let ids: Vec<OperationId> = marks.iter().map(|(id, ..)| id.clone()).collect();
-    let all = complete_marks(tx.rows(READ_MARKS_BESIDE, (json!(ids).to_string(),)).await?)?;
+    let all: Vec<Mark> = tx.rows(READ_MARKS_BESIDE, (json!(ids).to_string(),)).await?;
     let mut staying: BTreeSet<&OperationId> =
         all.iter().filter(|mark| mark.stage() == Stage::Landed).map(|mark| &mark.operation_id).collect();
     // Without the mark of its landed successor, a replaced value would return on the new branch.

@@ -6,14 +6,13 @@
 use edits::Action as Edited;
 use model::decide::claim::reserved::Reserved;
 use model::decide::values::order::retention::is_obsolete;
-use model::decide::values::order::{Mark, Stage, complete_marks, verdict};
+use model::decide::values::order::{Mark, Stage, verdict};
 use model::ids::OperationId;
 use model::request::{LAYOUT_FILES, Touched};
 use model::state::{Action, OperationStatus};
 use serde_json::json;
 
 use super::Known;
-use crate::compat::EDITS_MARKER;
 use crate::error::StoreError;
 use crate::read::claim::waiting::{Rows, touched_of};
 use crate::read::marks::READ_MARKS_BESIDE;
@@ -32,7 +31,7 @@ const READ_NEWER_PLACES: &str = sql!(
     STRAIGHT_JOIN request_path newer_path FORCE INDEX (idx_partition_path) \
         ON newer_path.partition_key = own_path.partition_key AND newer_path.path = own_path.path \
     STRAIGHT_JOIN operation newer FORCE INDEX (PRIMARY) ON newer.operation_id = newer_path.operation_id \
-    WHERE own.operation_id = ? AND own_path.path NOT IN (?, ?) AND (own.action <> {Action::Change} OR newer.action <> {Action::Change}) \
+    WHERE own.operation_id = ? AND own_path.path <> ? AND (own.action <> {Action::Change} OR newer.action <> {Action::Change}) \
         AND newer.status IN ({OperationStatus::InBatch}, {OperationStatus::Merged}) \
       AND (newer.created_at, newer.operation_id) > (own.created_at, own.operation_id) \
     ORDER BY newer.status DESC, newer.created_at DESC"
@@ -78,7 +77,7 @@ pub(super) async fn obstacle<R: Rows + Send>(
         rows.read::<(i64,)>(LOCK_GATE, (&known.partition,).into()).await?;
     }
     if known.action == Action::Change {
-        let all = complete_marks(rows.read(READ_MARKS_BESIDE, (json!([operation]).to_string(),).into()).await?)?;
+        let all: Vec<Mark> = rows.read(READ_MARKS_BESIDE, (json!([operation]).to_string(),).into()).await?;
         let marks: Vec<&Mark> = all.iter().filter(|mark| mark.operation_id == *operation).collect();
         if let Some(later) = verdict::obstacle(&marks, &all) {
             let by = later.operation_id.clone();
@@ -95,7 +94,7 @@ pub(super) async fn obstacle<R: Rows + Send>(
         }
     }
     for (newer, status, path, places) in
-        rows.read::<(_, OperationStatus, _, _)>(READ_NEWER_PLACES, (operation, EDITS_MARKER, LAYOUT_FILES).into()).await?
+        rows.read::<(_, OperationStatus, _, _)>(READ_NEWER_PLACES, (operation, LAYOUT_FILES).into()).await?
     {
         if reserved.touches(&touched_of(&newer, path, places)?) {
             return Ok(Some(if status == OperationStatus::Merged { Obstacle::Merged(newer) } else { Obstacle::InBatch(newer) }));

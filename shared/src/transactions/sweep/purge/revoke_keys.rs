@@ -1,4 +1,4 @@
-//! Removes the expired keys of revokes that have made no request.
+//! Removes the expired keys of calls that have made no request.
 
 use serde_json::json;
 

@@ -1,6 +1,6 @@
 //! When a review is due, and who may decide it.
 
-use model::rules::{Identity, Kind, Rules};
+use model::rules::{Identity, Kind};
 use muster_tests::*;
 use serde_json::json;
 
@@ -182,18 +182,4 @@ async fn a_wrong_decision_is_refused_as_a_whole() {
     let program = Identity { kind: Kind::Token, person: None, ..who("olga") };
     let answer = company.api.call(&program, "POST", "/reviews/decisions", Some(&json!({ "verdict": "keep", "accesses": [ann] }))).await;
     assert_eq!((answer.status, company.world.count("review").await), (403, 0));
-}
-
-#[tokio::test]
-async fn the_second_copy_of_the_rules_counts_if_a_release_has_stored_one() {
-    let company = Company::with(&[("ann", "db")], 100).await;
-    let stored: Rules = serde_json::from_str(&company.world.scalar::<String>("SELECT content FROM rule_set", ()).await).expect("rules");
-    assert_eq!(stored, Rules::parse(RULES).expect("rules"));
-    assert_eq!(company.due("bob", "").await, ["ann db"]);
-    let replace = "UPDATE rule_set SET blob_id = 'another file', full_blob_id = 'another file', full_content = ?";
-    company.world.sql(replace, (json!(Rules::default()).to_string(),)).await;
-    assert_eq!(company.due("bob", "").await, NONE);
-
-    company.world.set_rules(RULES).await;
-    assert_eq!(company.world.count("rule_set WHERE full_content IS NULL").await, 1);
 }

@@ -3,6 +3,7 @@
 use model::rules::{Identity, Kind};
 use muster_tests::rules::person;
 use muster_tests::*;
+use shared::read::sweep::obsolete_proposals::open_proposals;
 use shared::transactions::admit::AdmitOutcome;
 use shared::transactions::admit::proposals::DecideOutcome;
 
@@ -55,12 +56,28 @@ async fn an_operator_without_a_person_still_sends_what_needs_no_approval() {
 #[tokio::test]
 async fn an_open_proposal_that_hides_its_requester_is_not_admitted() {
     let world = World::new().await;
-    world.set_rules(&give("'token:bobs-token'")).await;
-    let proposal = world.proposed(&operator(Kind::Token, "bobs-token"), grant(ANN, "db")).await;
-    world.set_rules(&give("operators")).await;
+    for callers in ["operators", "operators, {claims: {repository: acme/shop}}"] {
+        world.set_rules(&give("'token:bobs-token'")).await;
+        let proposal = world.proposed(&operator(Kind::Token, "bobs-token"), grant(ANN, "db")).await;
+        world.set_rules(&give(callers)).await;
+        assert!(open_proposals(&world.store()).await.expect("a list")[0].is_operator);
 
-    let outcome = world.approve(&proposal, BOB).await;
+        let outcome = world.approve(&proposal, BOB).await;
 
-    assert!(matches!(&outcome, DecideOutcome::Refused { message, .. } if message.contains("bobs-token is no person")), "{outcome:?}");
-    assert_eq!((state(&world, &proposal).await.as_str(), world.count("operation").await), ("REFUSED rule_changed", 0));
+        assert!(matches!(&outcome, DecideOutcome::Refused { message, .. } if message.contains("bobs-token is no person")), "{outcome:?}");
+        assert_eq!((state(&world, &proposal).await.as_str(), world.count("operation").await), ("REFUSED rule_changed", 0));
+    }
+}
+
+#[tokio::test]
+async fn a_job_that_its_claims_name_gets_its_approval() {
+    let world = World::new().await;
+    world.set_rules(&give("operators, {claims: {repository: acme/shop}}")).await;
+    let mut job = Identity { kind: Kind::Job, ..Identity::named(principal("job")) };
+    job.claims.insert("repository".to_owned(), "acme/shop".into());
+
+    let proposal = world.proposed(&job, grant(ANN, "db")).await;
+
+    assert!(!open_proposals(&world.store()).await.expect("a list")[0].is_operator);
+    approved(&world, &proposal, BOB).await;
 }

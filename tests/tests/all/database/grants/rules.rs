@@ -1,6 +1,5 @@
 //! Rules and proposals work with the rights of each function. No function can change what an owner decides about.
 
-use local::migrations::Fence;
 use model::rules::FILE;
 use model::state::OwnerVerdict;
 use muster_tests::journey::stop_at;
@@ -11,7 +10,7 @@ use shared::transactions::admit::proposals::DecideOutcome;
 
 use super::{Divided, USERS};
 use crate::operate::ops::rules::proposals::{decided, proposed};
-use crate::operate::ops::rules::{push, rules, set_fence};
+use crate::operate::ops::rules::{push, rules};
 
 #[tokio::test]
 async fn each_function_has_its_rights_for_rules_and_proposals() {
@@ -19,7 +18,6 @@ async fn each_function_has_its_rights_for_rules_and_proposals() {
     let journey = &all.journey;
     let world = &all.journey.world;
     let store = &all.store("admit").await;
-    set_fence(world, Fence::On).await;
     push(journey, "main", FILE, Some(&rules("bob"))).await;
     all.ordered(json!({"action": "set_rules", "partition": "default", "on": true})).await;
     let approved = proposed(store, "ann", grant("ann", "db")).await;
@@ -41,7 +39,6 @@ async fn each_function_has_its_rights_for_rules_and_proposals() {
     assert_eq!((report.changed_rules, report.ended_proposals, report.problems.len()), (1, 1, 0), "{report:?}");
     assert_eq!(all.ordered(json!({"action": "forget", "subject_id": "ben"})).await["rows"]["decision"], 1);
     assert_eq!(world.count("decision").await, 0);
-    assert_eq!(all.examined().await["schema.fence"].0, true);
     all.ordered(json!({"action": "set_rules", "partition": "default", "on": false})).await;
 }
 

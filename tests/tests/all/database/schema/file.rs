@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use local::migrations::{self, Fence};
+use local::migrations;
 use muster_tests::World;
 use muster_tests::lease::{connect, spare, unmigrated};
 use muster_tests::reviewed::reviewed;
@@ -20,7 +20,8 @@ const LIST_PARTS: &str = "
             FROM information_schema.statistics WHERE table_schema = DATABASE()
         UNION SELECT table_name, CONCAT(CAST(table_name AS CHAR), '.', CAST(constraint_name AS CHAR))
             FROM information_schema.table_constraints WHERE table_schema = DATABASE() AND LEFT(constraint_name, 3) = 'ck_'
-    ) AS part WHERE part.table_name NOT IN ('refinery_schema_history', 'hot_row_stats')";
+    ) AS part WHERE part.table_name NOT IN
+        ('refinery_schema_history', 'hot_row_stats', 'change_pair', 'hot_intent', 'hot_verdict', 'hot_permit')";
 
 /// The lines with which the server describes each table and view.
 async fn definitions(url: &str) -> BTreeSet<String> {
@@ -101,9 +102,6 @@ async fn the_doctor_names_exactly_what_a_database_of_any_age_lacks() {
     assert_eq!(missing_parts(&of_empty), all_parts);
     assert_eq!(of_older[0], format!("the schema has version 52, but this Muster needs version {newest}"));
     assert_eq!(missing_parts(&of_older), &all_parts - &older_parts);
-
-    migrations::set_fence(&database.url, &[], Fence::On).await.expect("the fence can be added");
-    assert_eq!(schema_problems(&world).await, Vec::<String>::new());
 
     world.sql("ALTER TABLE target ADD COLUMN later INT NULL, ADD KEY idx_later (later)", ()).await;
     world.sql("INSERT INTO refinery_schema_history VALUES (999, 'later', '2030-01-01T00:00:00Z', '1')", ()).await;

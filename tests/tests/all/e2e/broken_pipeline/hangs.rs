@@ -13,8 +13,13 @@ enum End {
 }
 
 async fn with_two_attempts() -> Journey {
-    let journey = Journey::new().await;
+    let journey = with_open_pipelines().await;
     journey.world.sql("UPDATE merge_partition SET infra_attempts = 2", ()).await;
+    journey
+}
+
+async fn with_open_pipelines() -> Journey {
+    let journey = Journey::new().await;
     journey.forge.set_pipeline(PipelinePlan::Hang);
     journey.forge.set_knobs(|knobs| knobs.job_failure_reason = "runner_system_failure".to_owned());
     journey
@@ -73,23 +78,44 @@ async fn runners_that_are_down_for_a_night_need_no_operator() {
 
 #[tokio::test]
 async fn a_request_that_hangs_each_pipeline_fails_alone_and_the_others_land() {
-    let journey = with_two_attempts().await;
-    let sent = deploys(&journey, 4).await;
+    for position in 0..4 {
+        let journey = with_open_pipelines().await;
+        let bad = deploys(&journey, 4).await.remove(position);
 
-    let codes = play(&journey, |members| if members.contains(&sent[2]) { End::Hangs } else { End::Passes }).await;
+        let codes = play(&journey, |members| if members.contains(&bad) { End::Hangs } else { End::Passes }).await;
 
-    assert_eq!(codes, ["not_finished_in_time", "pipeline_failed", "passed", "failed_alone", "pipeline_failed", "passed"]);
-    assert_eq!(journey.world.count("operation WHERE status = 3").await, 3);
-    let request = requests::request(&journey.relay.store, &sent[2]).await.expect("the database answers").expect("a request");
-    assert_eq!(request.status.name(), "FAILED");
-    assert!(request.message.as_deref().is_some_and(|message| message.contains("it did not finish again")), "{request:?}");
+        let last_pass = codes.iter().rposition(|code| code == "passed").expect("a pass");
+        let (before, after) = codes.split_at(last_pass + 1);
+        assert!(before.iter().filter(|code| *code != "passed").count() <= 4, "{codes:?}");
+        assert_eq!(after[after.len() - 2..], ["failed_alone", "pipeline_failed"], "{codes:?}");
+        assert_eq!(journey.world.count("operation WHERE status = 3").await, 3);
+        let request = requests::request(&journey.relay.store, &bad).await.expect("the database answers").expect("a request");
+        assert_eq!(request.status.name(), "FAILED");
+        assert!(request.message.as_deref().is_some_and(|message| message.contains("it did not finish again")), "{request:?}");
+        journey.world.assert_invariants().await;
+    }
 }
 
 #[tokio::test]
-async fn one_conflict_after_the_last_attempt_of_a_hanging_pipeline_blocks_no_batch() {
-    let journey = with_two_attempts().await;
-    deploys(&journey, 2).await;
-    for _ in 0..2 {
+async fn four_lost_runs_blame_no_request_and_wait_for_the_schedule() {
+    for count in [1, 4] {
+        let journey = with_open_pipelines().await;
+        deploys(&journey, count).await;
+        let runs = std::cell::Cell::new(0);
+
+        play(&journey, |_| if runs.replace(runs.get() + 1) < 4 { End::LosesRunner } else { End::Passes }).await;
+
+        assert_eq!(journey.world.count("operation WHERE status <> 3").await, 0);
+        let started = "outbox JOIN merge_batch batch ON batch.id = outbox.batch_id WHERE kind = 'start_round' AND is_unfinished = 1";
+        assert_eq!(journey.world.count(started).await, 0);
+    }
+}
+
+#[tokio::test]
+async fn one_conflict_after_four_cancelled_runs_blocks_no_batch() {
+    let journey = with_open_pipelines().await;
+    deploys(&journey, 1).await;
+    for _ in 0..4 {
         let batch = journey.claimed().await;
         journey.armed(batch).await;
         let pipeline = until("a pipeline", async || journey.forge.merge_requests().pop()?.pipeline).await.id;

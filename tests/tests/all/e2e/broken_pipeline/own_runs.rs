@@ -140,6 +140,25 @@ async fn a_fix_of_one_key_passes_the_bad_change_of_two_keys() {
 }
 
 #[tokio::test]
+async fn a_repair_that_expects_the_value_of_the_branch_passes_the_bad_change() {
+    let journey = shop_in_outage().await;
+    let bad = sent(&journey, set("shop", &[("tag", "broken")])).await;
+    assert_eq!(round(&journey).await, Some(vec![bad.clone()]));
+    fail_content(&journey, "broken");
+    let edit = json!({ "path": SHOP, "at": ["tag"], "was": "v1", "set": "v3" });
+    let body = json!({ "subject_id": "shop", "target_key": "production", "action": "change", "change": { "edits": [edit] } });
+
+    let fix = sent(&journey, request(&body)).await;
+
+    assert_eq!(round(&journey).await, Some(vec![fix]));
+    prepare(&journey).await;
+    rounds(&journey).await;
+    assert_eq!((file(&journey, SHOP).as_str(), pause_in_status(&journey).await), ("tag: v3\nreplicas: one\n", Value::Null));
+    assert_eq!(journey.status_of(&bad).await, "REJECTED");
+    journey.world.assert_invariants().await;
+}
+
+#[tokio::test]
 async fn a_change_that_expects_the_older_value_keeps_its_place() {
     let journey = shop_in_outage().await;
     let older = sent(&journey, set("shop", &[("tag", "v2"), ("replicas", "two")])).await;

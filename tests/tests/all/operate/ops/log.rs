@@ -87,7 +87,7 @@ async fn a_record_shows_its_order_and_a_wrong_filter_is_named() {
         (json!({ "after": "2026-01-01T00:00:00Z/ö" }), "after: "),
         (json!({ "of_action": "ö" }), "of_action: "),
         (json!({ "limit": 0 }), "limit 0"),
-        (json!({ "limit": -1 }), "limit -1 is not a whole number from 1 to"),
+        (json!({ "limit": -1 }), "limit must be a whole number"),
     ] {
         refused(&journey, "log", fields, reason).await;
     }

@@ -78,8 +78,8 @@ async fn show_needs_exactly_one_known_batch_or_request() {
         assert_eq!(answer["outcome"], "refused");
         assert!(answer["reason"].as_str().expect("a reason").contains(&reason), "{answer}");
     }
-    let answer = ask(&journey, json!({ "action": "show", "batch_id": "one", "all": true })).await;
-    assert_eq!(answer["problems"].as_array().map(Vec::len), Some(2), "{answer}");
+    let answer = ask(&journey, json!({ "action": "show", "batch_id": "one" })).await;
+    assert_eq!(answer["problems"], json!(["batch_id \"one\" is not the number of a batch"]));
 }
 
 #[tokio::test]

@@ -67,12 +67,11 @@ async fn one_response_lists_all_errors_of_a_partition() {
     let journey = Journey::new().await;
     let fields = json!({
         "partition": "new", "project": "access", "target_branch": "a b", "path_template": "x/{subject_id}",
-        "allowed_prefixes": ["access", ".git/"], "max_requests": 0, "max_bytes": "big", "total_s": 0, "project_id": 7,
+        "allowed_prefixes": ["access", ".git/"], "max_requests": 0, "total_s": 0,
     });
     let answer = refused(&journey, "set_partition", fields, "correct these problems").await;
     let problems = answer["problems"].to_string();
     for part in [
-        "max_bytes",
         "project \\\"access",
         "target_branch",
         "lacks {target_key}",
@@ -80,7 +79,6 @@ async fn one_response_lists_all_errors_of_a_partition() {
         ".git",
         "max_requests 0",
         "total_s 0",
-        "no field \\\"project_id",
     ] {
         assert!(problems.contains(part), "{part} is missing in {problems}");
     }

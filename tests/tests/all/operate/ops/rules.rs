@@ -3,7 +3,6 @@
 pub(crate) mod proposals;
 mod slips;
 
-use local::migrations::Fence;
 use model::rules::FILE;
 use muster_tests::World;
 use muster_tests::journey::{Journey, stop_at};
@@ -26,17 +25,12 @@ pub(crate) async fn push(journey: &Journey, branch: &str, path: &str, content: O
     journey.forge.push_as("dora", branch, &[(path, content)], "By hand").await.expect("a push")
 }
 
-pub(crate) async fn set_fence(world: &World, wanted: Fence) {
-    local::migrations::set_fence(world.url(), &[], wanted).await.expect("an administrator may change the fence");
-}
-
 fn switch(on: bool) -> Value {
     json!({ "partition": "default", "on": on })
 }
 
 pub(super) async fn with_rules(approvers: &str) -> Journey {
     let journey = Journey::new().await;
-    set_fence(&journey.world, Fence::On).await;
     push(&journey, "main", FILE, Some(&rules(approvers))).await;
     let done = order(&journey, "set_rules", switch(true)).await;
     assert_eq!(done["outcome"], "done", "{done}");
@@ -84,7 +78,7 @@ async fn waiting_for_a_file_never_replaces_the_rules_in_force() {
 }
 
 #[tokio::test]
-async fn rules_go_on_only_with_the_fence_and_a_valid_file_that_no_place_matches() {
+async fn rules_go_on_only_with_a_valid_file_that_no_place_matches() {
     let journey = Journey::new().await;
     let world = &journey.world;
     assert_eq!(check(&journey, "sign_in.members", SignIn::ForAnyone).await["ok"], false);
@@ -93,15 +87,11 @@ async fn rules_go_on_only_with_the_fence_and_a_valid_file_that_no_place_matches(
     assert_eq!(check(&journey, "rules.default", SignIn::Without).await, Value::Null);
 
     refused(&journey, "set_rules", json!({ "partition": "unknown", "on": true }), "no partition unknown").await;
-    let answer = refused(&journey, "set_rules", switch(true), "muster migrate --fence").await;
-    assert!(answer["obstacles"][1].to_string().contains("has no file muster-rules.yaml"), "{answer}");
+    refused(&journey, "set_rules", switch(true), "has no file muster-rules.yaml").await;
     let in_a_folder = format!("{FILE}/rules.yaml");
     push(&journey, "main", &in_a_folder, Some(&rules("bob"))).await;
     refused(&journey, "set_rules", switch(true), "must be a regular file").await;
     push(&journey, "main", &in_a_folder, None).await;
-    push(&journey, "main", FILE, Some(&rules("Bob, bea"))).await;
-    refused(&journey, "set_rules", switch(true), "muster migrate --fence").await;
-    set_fence(world, Fence::On).await;
     push(&journey, "main", FILE, Some(&rules("bob").replace("approvers", "aprovers"))).await;
     refused(&journey, "set_rules", switch(true), "aprovers").await;
     let commit = push(&journey, "main", FILE, Some(&rules("Bob, bea"))).await;
@@ -117,9 +107,6 @@ async fn rules_go_on_only_with_the_fence_and_a_valid_file_that_no_place_matches(
     assert_eq!(listed(&journey).await["rules"][0]["name"], "all");
     assert_eq!(check(&journey, "rules.default", SignIn::With).await["problem"], Value::Null);
     refused(&journey, "set_partition", at_the_root, "path_template matches muster-rules.yaml").await;
-    assert_eq!(check(&journey, "schema.fence", SignIn::Without).await["ok"], true);
-    set_fence(world, Fence::Off).await;
-    assert_eq!(check(&journey, "schema.fence", SignIn::Without).await["ok"], false);
 
     rehearsed_then_done(&journey, "set_rules", switch(false)).await;
     already(&journey, "set_rules", switch(false)).await;
@@ -225,9 +212,6 @@ async fn a_partition_that_requires_rules_has_empty_ones_until_its_file_comes() {
     let journey = with_rules("bob").await;
     let mut wish = on_second_branch(&journey).await;
     wish["require_rules"] = json!(true);
-    set_fence(&journey.world, Fence::Off).await;
-    refused(&journey, "set_partition", wish.clone(), "no fence").await;
-    set_fence(&journey.world, Fence::On).await;
     for outcome in ["done", "already"] {
         assert_eq!(order(&journey, "set_partition", wish.clone()).await["outcome"], outcome);
     }

@@ -162,6 +162,6 @@ async fn targets_are_listed_in_pages() {
     assert_eq!((keys(&page), &page["next_after"]), (vec!["d".into()], &Value::Null));
     let page = ask(&journey, json!({ "action": "list_targets", "partition": "default" })).await;
     assert_eq!(keys(&page), ["a", "c", "d"]);
-    let wrong = ask(&journey, json!({ "action": "list_targets", "limit": 0, "page": 2 })).await;
-    assert_eq!(wrong["problems"].as_array().map(Vec::len), Some(2), "{wrong}");
+    let wrong = ask(&journey, json!({ "action": "list_targets", "limit": 0 })).await;
+    assert_eq!(wrong["problems"], json!(["limit 0 is outside the range 1 to 500"]));
 }

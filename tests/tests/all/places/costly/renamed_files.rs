@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use adapters::rounds::Rounds;
 use local::gitlab::PipelinePlan;
-use local::migrations::Fence;
 use model::rules::FILE;
 use model::state::OwnerVerdict;
 use muster_tests::probes::{At, Pause};
@@ -19,7 +18,6 @@ use shared::transactions::admit::{Admissions, AdmitOutcome, Terms};
 use super::by_hand::{BILLING, admin_for_a_time, adopt_all, adopted, commit, edit, listed, problem, promoted, revert, team};
 use crate::http::{Api, OLGA};
 use crate::operate::ops::rules::proposals::{decided, proposed};
-use crate::operate::ops::rules::set_fence;
 use crate::places::*;
 
 async fn push_move(journey: &Journey, from: &str, to: &str) {
@@ -375,6 +373,7 @@ async fn a_revoke_and_a_grant_for_the_old_name_are_told_the_new_one() {
     let (runner, mut asked) = tokio::sync::mpsc::channel(8);
     let mut api = Api::of(&journey.world);
     api.state.rounds = Some(Arc::new(Rounds::within(runner)));
+    api.state.admissions = Admissions::new(api.state.store.clone(), Terms { doubts_stored_names: true, ..Terms::default() }, None);
     let revoked = json!({ "action": "revoke", "subject_id": "ben", "target_key": "core" });
     let reading = async {
         muster_tests::deadline::within("the call for a round", asked.recv()).await;
@@ -491,7 +490,6 @@ async fn an_approval_waits_until_the_rename_and_its_rule_are_both_stored() {
     for (ruled_target, is_rule_first, end) in [("billing", false, "APPROVED"), ("billing", true, "APPROVED"), ("core", false, "REFUSED")] {
         let journey = adopted("ann: reader").await;
         let store = &journey.world.store();
-        set_fence(&journey.world, Fence::On).await;
         push(&journey, &[(FILE, &rules("core"))]).await;
         assert_eq!(order(&journey, "set_rules", json!({ "partition": "default", "on": true })).await["outcome"], "done");
         follow_all(&journey.relay).await;
@@ -525,7 +523,6 @@ async fn an_approval_waits_until_the_rename_and_its_rule_are_both_stored() {
 #[tokio::test]
 async fn a_proposal_for_the_new_name_needs_no_sweep() {
     let journey = adopted("ann: reader").await;
-    set_fence(&journey.world, Fence::On).await;
     let rules =
         "rules: [{name: team, actions: [grant], targets: [core, billing], callers: [everyone], roles: [reader], approvers: [bob]}]\n";
     push(&journey, &[(FILE, rules)]).await;
@@ -550,7 +547,6 @@ async fn the_rules_of_the_new_name_decide_about_a_waiting_grant_and_a_proposal()
     {
         let journey = adopted("ann: reader").await;
         let store = &journey.world.store();
-        set_fence(&journey.world, Fence::On).await;
         push(&journey, &[(FILE, &rules("core"))]).await;
         assert_eq!(order(&journey, "set_rules", json!({ "partition": "default", "on": true })).await["outcome"], "done");
 

@@ -3,12 +3,11 @@
 use muster_tests::statements::{sources, sources_in};
 
 /// From the lowest to the highest. A module belongs to the longest entry with which its path begins.
-const LAYERS: [&str; 21] = [
+const LAYERS: [&str; 20] = [
     "error sql dialect json_rows server_version",
     "packet access",
     "store tx",
     "outbox hot_row audit",
-    "compat",
     "read",
     "read::sweep",
     "read::claim",

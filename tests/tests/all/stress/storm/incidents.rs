@@ -100,7 +100,8 @@ async fn incident(number: u64, tally: &mut Tally) {
         assert_eq!(split().await["outcome"], "done", "incident {number}");
     }
     for (late, refusal) in [job(SHOP, JOBS + 1), job(CART, 1), grant(LEAVER, "vault")].into_iter().zip(REFUSALS) {
-        assert_eq!(world.run(&admit(late)).await[0].name(), refusal, "incident {number}");
+        let outcome = world.ask_as(admit(late).members.remove(0)).await;
+        assert_eq!(outcome.name(), refusal, "incident {number}");
     }
     world.assert_invariants().await;
 }

@@ -11,8 +11,8 @@ pub struct BatchState {
     /// Highest number of infrastructure failures of any member.
     pub infra_attempts: u64,
     pub infra_attempts_max: u64,
-    /// Pipelines that did not finish have used up the attempts of all members. So each further one counts as failed.
-    pub unfinished_fails: bool,
+    /// Highest number of earlier pipelines of any member that did not finish. They are no `infra_attempts`, but have the same limit.
+    pub unfinished_runs: u64,
     /// Another partition has merged into the branch since this batch began, or may just have done so.
     pub sibling_merged: bool,
     pub overdue: Option<Overdue>,

@@ -20,7 +20,7 @@ pub(super) fn running_batch() -> BatchState {
         failing: false,
         infra_attempts: 0,
         infra_attempts_max: 5,
-        unfinished_fails: false,
+        unfinished_runs: 0,
         sibling_merged: false,
         overdue: None,
         merge_attempt_age_s: None,

@@ -1,6 +1,7 @@
 //! A pipeline that hangs, is cancelled or loses its runner has not tested its batch, so the members wait again.
 //!
-//! But a request can be the cause, or the CI can be down for hours. So after the last attempt, such a pipeline counts as failed.
+//! But a request can be the cause, or the CI can be down for hours. So the second such pipeline begins the search. A single request is
+//! blamed only after its last attempt.
 
 use super::{BatchState, DROPPED_FROM_TRAIN, FAILED_ALONE, FetchedFacts, Jobs, Next, Overdue, Pipeline, blame};
 use crate::state::FailCause;
@@ -19,8 +20,10 @@ pub fn cause(batch: &BatchState, pipeline: Pipeline, jobs: Option<Jobs>) -> Opti
 pub(super) fn next(batch: &BatchState, pipeline: Pipeline, asked: FetchedFacts) -> Next {
     let Some(code) = cause(batch, pipeline, asked.jobs) else { return Next::Wait };
 
-    // A trial blames no request, so it needs no further attempt.
-    let counts_as_failed = batch.is_last_attempt() || batch.unfinished_fails || batch.is_trial;
+    let is_last_attempt = batch.unfinished_runs + 1 >= batch.infra_attempts_max;
+    // A search and a trial blame no request, so they need not wait for the last attempt.
+    let begins_search = batch.members > 1 && batch.unfinished_runs > 0;
+    let counts_as_failed = is_last_attempt || begins_search || batch.is_trial;
     if !counts_as_failed {
         return Next::BeginFail { cause: FailCause::Infrastructure, code };
     }

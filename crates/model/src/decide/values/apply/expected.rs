@@ -109,11 +109,7 @@ impl ExpectedFile {
     fn without_secrets(self, text: Option<&str>, change: &Change, patterns: &Patterns) -> Vec<Self> {
         let Content::ResultOf(all) = &self.content else { return vec![self] };
         let file = patterns.in_file(&self.path, Origin::Unread);
-        let is_hashed = |edit: &Edit| {
-            may_set_secret(edit, change, file)
-                || change.is_rollback() && matches!(edit.action, Action::Set(_))
-                || change.has_values_in_git() && matches!(edit.action, Action::Add { .. })
-        };
+        let is_hashed = |edit: &Edit| may_set_secret(edit, change, file) || returns_value(edit, change);
         let (secret, plain): (Vec<Edit>, Vec<Edit>) = all.iter().cloned().partition(is_hashed);
         if secret.is_empty() {
             return vec![self];
@@ -131,6 +127,15 @@ impl ExpectedFile {
 
 fn removes(edit: &Edit) -> bool {
     matches!(edit.action, Action::Remove { .. } | Action::Unset)
+}
+
+/// Whether the edit of a rollback writes an earlier value again.
+fn returns_value(edit: &Edit, change: &Change) -> bool {
+    match edit.action {
+        Action::Set(_) => change.is_rollback(),
+        Action::Add { .. } => change.has_values_in_git(),
+        _ => false,
+    }
 }
 
 /// A list or a map can contain a secret.
@@ -159,30 +164,48 @@ pub fn expected_of(
     rendered: &Rendered,
     patterns: &Patterns,
 ) -> Vec<(OperationId, Expected, String)> {
-    let mut texts = texts_of(places, base);
-    let start = Listed::read(places, &texts);
-    let mut blobs: BTreeMap<&str, String> = base.iter().map(|(path, file)| (path.as_str(), file.blob_id.clone())).collect();
-    for file in &rendered.files {
-        texts.remove(&file.path);
-        blobs.remove(file.path.as_str());
-        if let Some(content) = &file.content {
-            texts.insert(file.path.clone(), Ok(content.clone()));
-            blobs.insert(&file.path, blob_id(content));
-        }
-    }
-    let end = Listed::read(places, &texts);
+    let start = Listed::read(places, &texts_of(places, base));
+    let end = listed_after(places, base, rendered);
+    let blobs = blobs_after(base, rendered);
     let learnt: BTreeMap<&OperationId, &Change> = rendered.learnt.iter().map(|(operation, change)| (operation, change)).collect();
-    let of_member = |(operation, change): &(OperationId, Change)| {
+
+    let mut all = Vec::new();
+    for (operation, change) in members {
         let mut files = Vec::new();
         for file in files_of(learnt.get(operation).copied().unwrap_or(change), &start, &end) {
             let text = text_after(&file.path, base, rendered);
             files.extend(file.without_secrets(text, change, patterns));
         }
+
         let contents: BTreeMap<&str, _> = files.iter().map(|file| (file.path.as_str(), blobs.get(file.path.as_str()))).collect();
         let digest = hex::encode(canonical::hash(&json!(contents)));
-        (operation.clone(), Expected { files, ..Expected::default() }, digest)
-    };
-    members.iter().map(of_member).collect()
+        all.push((operation.clone(), Expected { files, ..Expected::default() }, digest));
+    }
+    all
+}
+
+/// The accesses that the files have after the batch.
+fn listed_after(places: &Places, base: &BaseFiles, rendered: &Rendered) -> Listed {
+    let mut texts = texts_of(places, base);
+    for file in &rendered.files {
+        texts.remove(&file.path);
+        if let Some(content) = &file.content {
+            texts.insert(file.path.clone(), Ok(content.clone()));
+        }
+    }
+    Listed::read(places, &texts)
+}
+
+/// The blob id of each path after the batch.
+fn blobs_after<'f>(base: &'f BaseFiles, rendered: &'f Rendered) -> BTreeMap<&'f str, String> {
+    let mut blobs: BTreeMap<&str, String> = base.iter().map(|(path, file)| (path.as_str(), file.blob_id.clone())).collect();
+    for file in &rendered.files {
+        blobs.remove(file.path.as_str());
+        if let Some(content) = &file.content {
+            blobs.insert(&file.path, blob_id(content));
+        }
+    }
+    blobs
 }
 
 fn text_after<'t>(path: &str, base: &'t BaseFiles, rendered: &'t Rendered) -> Option<&'t str> {
@@ -200,15 +223,22 @@ fn files_of(change: &Change, start: &Listed, end: &Listed) -> Vec<ExpectedFile> 
     }
     let mut paths: BTreeSet<&str> = change.all_files().map(|file| file.path.as_str()).collect();
     paths.extend(change.all_edits().map(|file| file.path.as_str()));
-    for own in change.purpose().map(|purpose| purpose.access.clone()).into_iter().chain(change.revoked_too()) {
-        let implied = change.implied().iter().map(|one| Access { subject: own.subject.clone(), target: one.target.to_string() });
-        for access in implied.chain([own.clone()]) {
-            paths.extend(start.of(&access).into_iter().chain(end.of(&access)).map(|entry| entry.path.as_str()));
-        }
+    for access in accesses_of(change) {
+        paths.extend(start.of(&access).into_iter().chain(end.of(&access)).map(|entry| entry.path.as_str()));
     }
     paths.retain(|path| files.iter().all(|file| file.path != *path));
     files.extend(paths.into_iter().map(ExpectedFile::any));
     files
+}
+
+/// The access of a grant or a revoke, those that it revokes too, and those that each of them implies.
+fn accesses_of(change: &Change) -> Vec<Access> {
+    let mut all = Vec::new();
+    for own in change.purpose().map(|purpose| purpose.access.clone()).into_iter().chain(change.revoked_too()) {
+        all.extend(change.implied().iter().map(|implied| Access { subject: own.subject.clone(), target: implied.target.to_string() }));
+        all.push(own);
+    }
+    all
 }
 
 fn entries_of(change: &Change, start: &Listed, end: &Listed) -> Vec<ExpectedFile> {

@@ -5,7 +5,7 @@ use crate::rules::rights::About;
 
 impl Mark {
     /// A hold is in force from its admission until it is released. It also ends if its request is rejected, withdrawn or closed.
-    /// If its request is FAILED, it stays until another change replaces it. `all` has the marks of its file.
+    /// If its request is FAILED, it stays until another hold replaces it. `all` has the marks of its file.
     pub fn is_hold_in_force(&self, all: &[Self]) -> bool {
         match self.stage() {
             Stage::Waiting | Stage::InBatch | Stage::Landed => self.holds,
@@ -19,22 +19,13 @@ impl Mark {
         self.holds && self.stage() == Stage::Failed && !self.is_withdrawn
     }
 
-    /// For a FAILED hold: the first change that has landed in its place.
-    ///
-    /// That is a newer hold of all its places in this file. Releases up to 0.6.0 let any change pass a FAILED hold, so such a change also
-    /// counts. The hold must not begin again after it.
+    /// For a FAILED hold: the first newer hold of all its places in this file that has landed.
     pub fn failed_hold_ended_by<'m>(&self, all: &'m [Self]) -> Option<&'m Self> {
         if !self.is_failed_hold() {
             return None;
         }
 
-        let ends_it = |landed: &&Self| {
-            if landed.began_as_hold {
-                landed.created_at > self.created_at && landed.covers(self)
-            } else {
-                landed.batch_id > self.batch_id && landed.touches(self)
-            }
-        };
+        let ends_it = |landed: &&Self| landed.began_as_hold && landed.created_at > self.created_at && landed.covers(self);
         all.iter().filter(|other| other.stage() == Stage::Landed).filter(ends_it).min_by_key(|landed| landed.batch_id)
     }
 }

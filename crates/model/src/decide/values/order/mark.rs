@@ -3,6 +3,8 @@
 use std::cmp::Ordering;
 
 use edits::{Edit, folded};
+use mysql_common::prelude::FromValue;
+use mysql_common::{Deserialized, FromValueError, Value};
 
 use super::places::PlaceTerms;
 use super::{Facts, Kind, Order, Ruling, Stage, Terms, judge};
@@ -10,7 +12,7 @@ use crate::decide::values::Kept;
 use crate::decide::values::changed::Landed;
 use crate::ids::{BatchId, OperationId, PartitionKey, Principal, SubjectId, TargetKey};
 use crate::moment::Moment;
-use crate::request::ChangedPlace;
+use crate::request::{ChangedPlace, place_of};
 use crate::rows::FromRow;
 use crate::state::OperationStatus;
 
@@ -24,7 +26,7 @@ pub struct Mark {
     pub partition_key: PartitionKey,
     pub position: u64,
     /// `None`: the whole file.
-    #[mysql(json)]
+    #[mysql(deserialize_with = "read_places")]
     pub places: Option<Vec<Edit>>,
     #[mysql(json)]
     pub terms: Terms,
@@ -34,8 +36,6 @@ pub struct Mark {
     /// The value that the change gives to each place. Empty if they are not stored.
     #[mysql(json)]
     pub new_values: Vec<Kept>,
-    /// Only if release 2a794981 has stored the change, and it has not ended: its content, from which `terms` are computed.
-    pub content: Option<String>,
     pub sequence: Option<u64>,
     /// The change was sent without a number. If it has replaced the waiting build 5, its `sequence` is 5.
     pub is_inherited: bool,
@@ -78,6 +78,12 @@ pub struct Mark {
     pub waiting_row: Option<u64>,
     pub waits_since: Option<Moment>,
     pub rank_at: Option<Moment>,
+}
+
+/// The place of a list entry lacks its secrets. Muster may know more kinds of secrets now than when it stored the place.
+fn read_places(stored: Value) -> Result<Option<Vec<Edit>>, FromValueError> {
+    let Deserialized(places) = Deserialized::<Option<Vec<Edit>>>::from_value_opt(stored)?;
+    Ok(places.map(|places| places.into_iter().map(place_of).collect()))
 }
 
 /// Another change on one place of a change, and what follows from it.

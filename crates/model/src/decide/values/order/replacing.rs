@@ -2,10 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use edits::{Action, Edit, collide, is_single};
+use serde_json::Value;
+
 use super::places::PlaceTerms;
 use super::{Mark, Order, Ruling, Stage};
 use crate::ids::OperationId;
-use crate::request::ChangedPlace;
+use crate::request::{Change, ChangedPlace};
 use crate::state::OperationStatus;
 
 /// The marks of one change, as far as they were read. It is never empty.
@@ -51,12 +54,12 @@ fn may_need(later: &[&Mark], older: &[&Mark]) -> bool {
     })
 }
 
-/// Whether the files end the same if the later change lands before the older one, which then skips the shared places.
+/// Whether the files end the same if the later change lands before the older one, which then skips the shared places. Marks have no
+/// values, so [`may_expect_result`] judges the conditions of the later change.
 pub fn may_go_before(later: &[&Mark], older: &[&Mark]) -> bool {
     let has_whole_file = later.iter().chain(older).any(|mark| mark.places.is_none());
-    let needs_older = each_place(later).any(|(path, _, own)| {
-        each_place(older).any(|(old_path, _, old)| old_path == path && (own.expects.is_some() || old.creates && !own.creates))
-    });
+    let needs_older =
+        each_place(later).any(|(path, _, own)| each_place(older).any(|(old_path, _, old)| old_path == path && old.creates && !own.creates));
     // No part of the older change would land if it cannot skip a place.
     let cannot_skip = |(path, place, old): (&str, ChangedPlace<'_>, PlaceTerms)| {
         let mut touching = each_place(later).filter(|(own_path, own, _)| *own_path == path && own.touches(place));
@@ -65,6 +68,24 @@ pub fn may_go_before(later: &[&Mark], older: &[&Mark]) -> bool {
     let stops_older = !covers(later, older) && each_place(older).any(cannot_skip);
 
     !has_whole_file && !needs_older && !stops_older
+}
+
+/// Whether a condition of the later change may hold only after the older change. If the older one sets `v2`, that is so for `was: v2`.
+/// It is not so for `was: v1`, which a person sends who has read the branch.
+pub fn may_expect_result(later: &Change, older: &Change) -> bool {
+    let mut conditions = later.edits().iter().filter(|own| own.edit.was.is_some());
+    conditions.any(|own| {
+        let mut touching = older.edits().iter().filter(|old| old.path == own.path && collide(&old.edit, &own.edit));
+        touching.any(|old| older.is_rollback() || !sets_unexpected_value(&old.edit, &own.edit))
+    })
+}
+
+/// A round can give a text the type of its key, so `"2"` and `2` count as equal.
+fn sets_unexpected_value(older: &Edit, later: &Edit) -> bool {
+    let text = |value: &Value| edits::written(value).or(value.as_str()).map_or_else(|| value.to_string(), str::to_owned);
+    let Action::Set(value) = &older.action else { return false };
+    let expected = later.was.as_ref().and_then(Option::as_ref);
+    older.at == later.at && is_single(value) && expected.is_none_or(|expected| text(expected) != text(value))
 }
 
 /// The rulings about each change that the new one meets. If a place has a still later value, the new change may skip the place, so it

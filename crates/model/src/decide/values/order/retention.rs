@@ -59,7 +59,7 @@ fn has_older_unlanded(mark: &Mark, all: &[Mark]) -> bool {
 
 /// Whether a retry of the same job has copied the age and the head of this mark.
 fn has_later_run(mark: &Mark, all: &[Mark]) -> bool {
-    successors(mark, all).any(|run| mark.is_same_job(run) && run.content.is_none() && run.asked_at <= mark.asked_at)
+    successors(mark, all).any(|run| mark.is_same_job(run) && run.asked_at <= mark.asked_at)
 }
 
 fn has_too_many_successors(mark: &Mark, all: &[Mark]) -> bool {

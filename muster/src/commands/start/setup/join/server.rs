@@ -105,7 +105,7 @@ pub async fn named(connection: &Connection, options: &Setup, screen: &Screen) ->
     if list.partitions.is_empty() {
         return Err(not_changed(connection));
     }
-    let Some(forge_url) = list.forge_url else { return Err(client.missing_member("forge_url").await) };
+    let forge_url = list.forge_url;
     forge::refuse_another(&url, &forge_url, options, remote)?;
     if variable("FORGE_TOKEN").is_some() {
         screen.say(TOKEN_STAYS);

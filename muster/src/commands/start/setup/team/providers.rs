@@ -6,7 +6,6 @@ pub const LOGIN_CLAIM: &str = "preferred_username";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Provider {
-    #[value(alias = "forgejo")]
     Gitea,
     Gitlab,
     Dex,

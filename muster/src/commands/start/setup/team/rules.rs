@@ -47,7 +47,7 @@ fn branch_of(partition: &PartitionView) -> String {
 }
 
 fn switch(partition: &str) -> SetRules {
-    SetRules { partition: partition.to_owned(), on: Some(true), await_file: true }
+    SetRules { partition: partition.to_owned(), on: true, await_file: true }
 }
 
 fn signed(dry_run: bool) -> Signed {
@@ -109,6 +109,7 @@ impl RulesPlan {
         let jobs: Vec<Value> = api_tokens.iter().map(|name| json!(format!("token:{name}"))).collect();
         let approvers = std::slice::from_ref(&approver);
         let rules = FirstRules::new(&RulesFor {
+            surveyed: None,
             checkout: &remote.root,
             places: &places,
             allowed: &allowed,

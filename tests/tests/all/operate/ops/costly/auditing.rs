@@ -2,7 +2,6 @@
 
 mod slow;
 
-use api::older::pauses::{LOST_BATCHES_REASON, LOST_MERGES_REASON};
 use local::gitlab::{Fault, PipelinePlan};
 use model::ids::{BatchId, Principal};
 use model::state::FailCause;
@@ -307,7 +306,7 @@ async fn each_fault_replaces_the_pause_before_it() {
 }
 
 #[tokio::test]
-async fn the_words_of_a_reason_count_only_in_a_pause_of_an_older_release() {
+async fn the_words_of_a_reason_do_not_decide_the_cause_of_a_pause() {
     let journey = Journey::new().await;
     let pause = async |reason: &str| {
         let rounds = Rounds::Paused { until: None, spares_revokes: false };
@@ -316,18 +315,4 @@ async fn the_words_of_a_reason_count_only_in_a_pause_of_an_older_release() {
     };
     pause("the audit found broken links").await;
     assert_eq!(order(&journey, "resume", json!({ "all": true })).await["resumed"], json!(["default"]));
-
-    pause("a release").await;
-    for (by, reason, cause, stays) in [
-        ("olga", "the audit found broken: I1", "fault", true),
-        ("muster", LOST_BATCHES_REASON, "lost_batches", true),
-        ("muster", LOST_MERGES_REASON, "lost_merges", true),
-        ("olga", LOST_MERGES_REASON, "operator", false),
-    ] {
-        // Release 0.3.0 replaces a pause in this way.
-        journey.world.sql("UPDATE merge_partition SET pause_by = ?, pause_reason = ?", (by, reason)).await;
-        let answer = order(&journey, "resume", json!({ "all": true })).await;
-        assert_eq!(answer["before"]["default"]["cause"], cause, "{answer}");
-        assert_eq!(answer["after"]["default"].is_object(), stays, "{answer}");
-    }
 }

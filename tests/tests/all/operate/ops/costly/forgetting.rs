@@ -232,7 +232,7 @@ async fn forget_and_its_dry_run_count_each_changed_row_once() {
             *changed.entry(row.split(' ').next().unwrap_or_default().to_owned()).or_default() += 1;
         }
         // These tables only lead to the records.
-        changed.retain(|table: &String, _| !["spelling", "person_name", "change_pair"].contains(&table.as_str()));
+        changed.retain(|table: &String, _| !["spelling", "person_name"].contains(&table.as_str()));
         for answer in answers {
             assert_eq!((&answer.tally.rows, answer.kept), (&changed, vec![dans.to_string()]));
         }

@@ -12,7 +12,7 @@ use pipeline::relay::Relay;
 use serde_json::json;
 use sweep::Extent;
 
-use crate::operate::ops::rules::{rules, set_fence};
+use crate::operate::ops::rules::rules;
 use crate::places::{order, push};
 use crate::values::costly::incidents::shop;
 use crate::values::job;
@@ -28,7 +28,6 @@ async fn installation(partitions: usize) -> Journey {
         let answer = order(&journey, action, fields).await;
         assert!(answer["outcome"] == "done" || answer["outcome"] == "already", "{answer}");
     };
-    set_fence(&journey.world, local::migrations::Fence::On).await;
     let paths: Vec<String> = (0..partitions).map(|number| format!("p{number}/team{number}.yaml")).collect();
     push(&journey, &paths.iter().map(|path| (path.as_str(), "members:\n  - ann\n")).collect::<Vec<_>>()).await;
     push(&journey, &[(model::rules::FILE, &rules("bob"))]).await;

@@ -1,6 +1,5 @@
 //! A branch has one rules file, so all of its partitions have rules, or none.
 
-use local::migrations::Fence;
 use model::rules::FILE;
 use model::state::OwnerVerdict;
 use muster_tests::rules::person;
@@ -10,7 +9,7 @@ use shared::transactions::admit::AdmitOutcome;
 use shared::transactions::admit::proposals::{Decide, DecideOutcome};
 
 use super::{PROD, done, journey, partition_of, prod, refused, sibling, tag};
-use crate::operate::ops::rules::{push, set_fence};
+use crate::operate::ops::rules::push;
 
 fn rules(owner: &str) -> String {
     format!(
@@ -27,7 +26,6 @@ async fn owners(world: &World) -> Vec<String> {
 async fn rules_are_on_for_all_partitions_of_a_branch_or_for_none() {
     let journey = journey().await;
     let world = &journey.world;
-    set_fence(world, Fence::On).await;
     push(&journey, "main", FILE, Some(&rules("olga"))).await;
     done(&journey, "set_partition", sibling("first", &["first/"])).await;
     done(&journey, "set_rules", json!({ "partition": "first", "on": true })).await;

@@ -1,4 +1,4 @@
-//! Finds the advice in a message. Releases 0.1.0, 0.2.0 and 0.3.0 store and send it only as words, and so does this release.
+//! Finds the advice in a message. The server stores and sends it only as words.
 
 use edits::Advice as OfEdit;
 

@@ -1,0 +1,48 @@
+//! Muster deletes the branch of a batch only if nobody's work is lost with it.
+
+use muster_tests::deadline::until;
+use muster_tests::grant;
+use muster_tests::journey::Journey;
+use pipeline::settlement::Progress;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Later {
+    Nothing,
+    Commit,
+    Amendment,
+    MergedCommit,
+}
+
+#[tokio::test]
+async fn a_branch_stays_only_if_it_has_unmerged_work_of_a_person() {
+    for later in [Later::Nothing, Later::Commit, Later::Amendment, Later::MergedCommit] {
+        let journey = Journey::new().await;
+        let Journey { world, forge, .. } = &journey;
+        let git = |arguments: &[&str]| forge.git(arguments).expect("git works").trim().to_owned();
+        world.admitted(grant("ann", "db")).await;
+        let batch = journey.claimed().await;
+        journey.settle_until(batch, Progress::Succeeded).await;
+        let branch = git(&["branch", "--list", "muster/*"]);
+        let own_message = git(&["log", "-1", "--format=%B", &branch]);
+
+        let files = [("notes.txt", Some("by hand\n"))];
+        match later {
+            Later::Nothing => {}
+            Later::Commit => drop(forge.push_as("dora", &branch, &files, "Add notes").await.expect("a push")),
+            Later::Amendment => drop(forge.push_as("dora", &branch, &files, &own_message).await.expect("a push")),
+            Later::MergedCommit => {
+                forge.push_as("dora", "main", &files, "Add notes").await.expect("a push");
+                git(&["branch", "--force", &branch, "main"]);
+            }
+        }
+
+        world.age_seconds(3_600).await;
+        until("the last effect of the batch", async || {
+            journey.sweep().await;
+            (world.count("outbox WHERE kind = 'delete_branch' AND delivered_at IS NULL").await == 0).then_some(())
+        })
+        .await;
+        let stays = matches!(later, Later::Commit | Later::Amendment);
+        assert_eq!(git(&["branch", "--list", "muster/*"]) == branch, stays, "{later:?}");
+    }
+}
