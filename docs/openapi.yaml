@@ -55,6 +55,7 @@ paths:
           description: >-
             Choose a new key for each request, and send the same key when you repeat that request. Muster removes one pair of
             double quotes around the key. It remembers the key for seven days, and until the request has ended.
+            A key also keeps a 409 other than `try_later`.
           schema: { type: string, minLength: 1, maxLength: 255, pattern: "^[!-~]([ -~]*[!-~])?$" }
           example: 0d3f6a52-billing-alice
       requestBody:
@@ -2838,8 +2839,8 @@ components:
         - properties: { type: { type: string, enum: [/problems/not-an-operator] } }
     Conflict:
       description: >-
-        In each 409 of an admission. `already_so`: the access is as the request wants it. `try_later`: the obstacle can end, and the same
-        request can then succeed. `refused`: the same request gets the same answer, unless an operator acts.
+        In each 409 of an admission. `already_so`: the access is as the request wants it; with `duplicate`, it was so at the first call.
+        `try_later`: the obstacle can end, and the same request can then succeed. `refused`: the key keeps this answer.
       type: string
       enum: [already_so, try_later, refused]
     UnknownSubject:

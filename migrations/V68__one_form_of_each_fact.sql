@@ -31,6 +31,3 @@ UPDATE merge_batch batch
 STRAIGHT_JOIN branch_commit seen FORCE INDEX (idx_branch_commit) ON seen.commit_sha = batch.head_sha
 SET seen.batch_id = batch.id
 WHERE batch.status IN (1, 4) AND seen.batch_id IS NULL;
-
--- The marks that still have no terms belong to changes that cannot land any more.
-UPDATE place_mark SET terms = '{"files":0,"digest":0,"places":[]}' WHERE terms IS NULL;

@@ -5137,8 +5137,8 @@
 - id: R-edits-read-back
   what: "a file that would say something else is not committed"
   file: crates/edits/src/syntax.rs
-  text: "say_the_same(wanted, &reads_back)"
-  replacement: "true"
+  text: "verify::check(wanted, &reads_back, before)"
+  replacement: "Ok::<(), String>(())"
   killers: [e2e::shared_files::refused::a_file_that_cannot_be_edited_rejects_only_its_own_request]
 
 - id: R-edits-idle
@@ -5662,6 +5662,13 @@
   text: " AND status = 1"
   replacement: ""
   killers: [scenarios::deadly_requests::only_a_running_batch_counts_deaths]
+
+- id: S-lease-counts-lost-passes
+  what: "a lease counts the passes that have stored no result"
+  statement: deliveries.lock_free_due_rows
+  text: "2 * attempts + 1"
+  replacement: "0"
+  killers: [scenarios::deadly_requests::many_deaths_in_calls_divide_a_batch_and_then_wait_for_an_operator]
 
 - id: S-lease-notices-abandoned
   what: "a lease notices that the pass before it has stored no result"

@@ -27,6 +27,8 @@ READER = models.AttributesType0.from_dict({"role": "reader"})
 NEVER = models.ExpiryType1.NEVER
 OPEN = (models.RequestStatus.WAITING, models.RequestStatus.IN_BATCH)
 ENDED = "has lost the access since this ticket; use a new ticket"
+# A repeated key gets its first refusal, which says nothing about the access today.
+AT_FIRST = "when this ticket was first sent"
 
 
 class Retrying(httpx.HTTPTransport):
@@ -97,6 +99,9 @@ def grant(client: AuthenticatedClient, ticket: str, target: str, person: str) ->
         print(f"Proposal {answer.proposal_id} waits for {', '.join(answer.approvers)}", flush=True)
         operation_id = follow_proposal(client, answer.proposal_id)
     elif isinstance(answer, models.BindingHeld) and answer.conflict == models.Conflict.ALREADY_SO:
+        if answer.duplicate:
+            print(f"{person} had access to {target} {AT_FIRST}")
+            return
         operation_id = None
     else:
         stop_at(answer)
@@ -120,6 +125,9 @@ def revoke(client: AuthenticatedClient, ticket: str, target: str, person: str) -
             sys.exit(f"Muster has never seen {person}; check the spelling")
         if answer.unknown_target:
             sys.exit(f"Muster has never seen {target}; check the spelling")
+        if answer.duplicate:
+            print(f"{person} had no access to {target} {AT_FIRST}")
+            return
     elif not isinstance(answer, models.RevokedProposal):
         stop_at(answer)
     print(f"{person} has no access to {target}")
@@ -183,7 +191,7 @@ def judge_item(client: AuthenticatedClient, result: models.PostBatchResponse200R
     """Whether the person has the access or can still get it, and the words for the user."""
     if result.problem:
         if result.problem.conflict == models.Conflict.ALREADY_SO:
-            return True, "has it already"
+            return True, f"had it {AT_FIRST}" if result.problem.duplicate else "has it already"
         return False, result.problem.detail
     if isinstance(result.request, models.Proposed):
         return True, f"waits for approval by {', '.join(result.request.approvers)}"

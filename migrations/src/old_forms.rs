@@ -1,6 +1,6 @@
 //! Rewrites the old forms of rows that SQL alone cannot rewrite. `V68__one_form_of_each_fact.sql` does the rest.
 //!
-//! Each write is a transaction of one row, and has the old form as its guard. So a server of the last release can run at the same time,
+//! Each write is a transaction of one row or of the marks of one file, and has the old form as its guard. So a server of the last release can run at the same time,
 //! and a second run continues where the first has stopped.
 
 mod marks;

@@ -295,14 +295,14 @@ pub trait Forge: Send + Sync {
     /// Open merge requests with a source branch that begins with `prefix`.
     async fn open_with_prefix(&self, project: &ProjectRef, prefix: &str) -> ForgeResult<Vec<OpenMergeRequest>>;
 
-    /// Whether a branch has exactly this name; one call.
-    async fn has_branch(&self, project: &ProjectRef, branch: &str) -> ForgeResult<bool>;
+    /// The head of the branch with exactly this name, if there is one; one call.
+    async fn branch_head(&self, project: &ProjectRef, branch: &str) -> ForgeResult<Option<String>>;
 
     /// Git cannot have both branches `a` and `a/b`. Returns the error for the branch that prevents this name, or each name with this
     /// prefix. `None` also if the forge does not answer.
     async fn branch_in_the_way(&self, project: &ProjectRef, name: &str) -> Option<ForgeError> {
         for (end, _) in name.match_indices('/') {
-            if self.has_branch(project, &name[..end]).await.ok()? {
+            if self.branch_head(project, &name[..end]).await.ok()?.is_some() {
                 return Some(ForgeError::BranchInTheWay { branch: name[..end].to_owned() });
             }
         }

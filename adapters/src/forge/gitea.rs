@@ -296,8 +296,8 @@ impl Forge for Gitea {
         self.repository(project).await?.open_with_prefix(prefix).await
     }
 
-    async fn has_branch(&self, project: &ProjectRef, branch: &str) -> ForgeResult<bool> {
-        Ok(self.repository(project).await?.branch(branch).await?.is_some())
+    async fn branch_head(&self, project: &ProjectRef, branch: &str) -> ForgeResult<Option<String>> {
+        Ok(self.repository(project).await?.branch(branch).await?.map(|found| found.commit.id))
     }
 
     async fn delete_branch(&self, project: &ProjectRef, branch: &str) -> ForgeResult<()> {

@@ -295,8 +295,8 @@ impl Forge for GitHub {
         self.repository(project).await?.open_with_prefix(prefix).await
     }
 
-    async fn has_branch(&self, project: &ProjectRef, branch: &str) -> ForgeResult<bool> {
-        Ok(self.repository(project).await?.branch_head(branch).await?.is_some())
+    async fn branch_head(&self, project: &ProjectRef, branch: &str) -> ForgeResult<Option<String>> {
+        self.repository(project).await?.branch_head(branch).await
     }
 
     async fn delete_branch(&self, project: &ProjectRef, branch: &str) -> ForgeResult<()> {

@@ -248,8 +248,8 @@ impl Forge for GitLab {
         self.repository(project).open_with_prefix(prefix).await
     }
 
-    async fn has_branch(&self, project: &ProjectRef, branch: &str) -> Result<bool, ForgeError> {
-        Ok(self.repository(project).branch(branch).await?.is_some())
+    async fn branch_head(&self, project: &ProjectRef, branch: &str) -> Result<Option<String>, ForgeError> {
+        Ok(self.repository(project).branch(branch).await?.map(|found| found.commit.id))
     }
 
     async fn delete_branch(&self, project: &ProjectRef, branch: &str) -> Result<(), ForgeError> {

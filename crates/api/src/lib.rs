@@ -141,7 +141,7 @@ pub struct Paused {
     /// `revokes` if revokes are still claimed during the pause.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub except: Option<String>,
-    /// `None`: the answer is from an older release, or the caller may not read the reason.
+    /// `None`: the caller may not read the reason.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cause: Option<PauseCause>,
     /// Only while the pipeline fails for everybody: from this time on, a round repeats a request that has failed alone.

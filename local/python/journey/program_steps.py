@@ -97,7 +97,7 @@ def the_calls_of_the_guide_land_once_although_an_answer_is_lost(site: Deployment
         gateway.loses_next_answer = True
         results = behind_gateway.run("bash", "-c", guide.command("portal.py grant-all").strip() + " jörg@example.com cy@example.com")
         accepted = [f"{name}@example.com: accepted" for name in ("ida", "jo", "jörg")]
-        same(results.splitlines(), [*accepted, "cy@example.com: has it already"])
+        same(results.splitlines(), [*accepted, "cy@example.com: had it when this ticket was first sent"])
 
         granting = start(site, portal, guide.command("portal.py grant "), "grant")
         [waits] = printed(site, "grant")

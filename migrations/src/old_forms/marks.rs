@@ -43,10 +43,24 @@ const COMPLETE_MARK_WITHOUT_TERMS: &str = "UPDATE place_mark \
 const COMPLETE_PROPOSED_MARK: &str = "UPDATE place_mark SET places = ?, is_of_place = ?, holds = ?, version = version + 1 \
     WHERE operation_id = ? AND path = ? AND terms IS NULL";
 
+/// For the changes that cannot land any more.
+const SET_EMPTY_TERMS: &str = "UPDATE place_mark SET terms = ? WHERE path = ? AND terms IS NULL";
+
+const FIND_MARK_WITHOUT_TERMS: &str = "SELECT 1 FROM place_mark WHERE terms IS NULL LIMIT 1";
+
 const END_HOLD: &str = "UPDATE place_mark SET holds = 0, began_as_hold = 1, version = version + 1 \
     WHERE operation_id = ? AND path = ? AND holds = 1";
 
 pub(super) async fn rewrite(session: &mut Conn) -> mysql_async::Result<()> {
+    rewrite_each_file(session).await?;
+    // A running server can move a mark to a path that the pass has left behind.
+    while session.query_first::<u8, _>(FIND_MARK_WITHOUT_TERMS).await?.is_some() {
+        rewrite_each_file(session).await?;
+    }
+    Ok(())
+}
+
+async fn rewrite_each_file(session: &mut Conn) -> mysql_async::Result<()> {
     let mut after = String::new();
     loop {
         let paths: Vec<String> = session.exec(LIST_FILES, (&after,)).await?;
@@ -81,6 +95,8 @@ async fn rewrite_file(session: &mut Conn, path: &str) -> mysql_async::Result<()>
         }
         session.exec_drop(COMPLETE_MARK_WITHOUT_TERMS, (json!(mark.terms).to_string(), asked_at, &mark.head_sha, &id, path)).await?;
     }
+
+    session.exec_drop(SET_EMPTY_TERMS, (json!(Terms::default()).to_string(), path)).await?;
 
     for hold in marks.iter().filter(|mark| is_passed_hold(mark, &marks)) {
         session.exec_drop(END_HOLD, (&hold.operation_id, path)).await?;

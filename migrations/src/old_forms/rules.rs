@@ -8,19 +8,19 @@ use serde_json::{Value, json};
 const DISABLED_PATH: &str = "/needs a newer Muster:/";
 const EXCEPTION: &str = "/except:/";
 
-const READ_OLD_RULES: &str = "SELECT partition_key, version, IF(blob_id IN (full_blob_id, newer_blob_id), full_content, content) \
+const READ_OLD_RULES: &str = "SELECT partition_key, blob_id, IF(blob_id IN (full_blob_id, newer_blob_id), full_content, content) \
     FROM rule_set WHERE full_content IS NOT NULL OR content LIKE '%/except:/%'";
 
-/// The meaning stays, so the version stays too.
+/// The version is no guard here, because each confirmation of the rules raises it. New rules have another blob, or the new form.
 const REWRITE_READ_RULES: &str = "UPDATE rule_set SET content = ?, full_content = NULL, full_blob_id = NULL, newer_blob_id = NULL \
-    WHERE partition_key = ? AND version = ?";
+    WHERE partition_key = ? AND blob_id = ? AND (full_content IS NOT NULL OR content LIKE '%/except:/%')";
 
 pub(super) async fn rewrite(session: &mut Conn) -> mysql_async::Result<()> {
-    let rows: Vec<(String, u64, String)> = session.query(READ_OLD_RULES).await?;
-    for (partition, version, content) in rows {
+    let rows: Vec<(String, String, String)> = session.query(READ_OLD_RULES).await?;
+    for (partition, blob_id, content) in rows {
         // A text that is no JSON stays as it is, so its reader still reports it.
         let content = with_plain_paths(&content).unwrap_or(content);
-        session.exec_drop(REWRITE_READ_RULES, (content, partition, version)).await?;
+        session.exec_drop(REWRITE_READ_RULES, (content, partition, blob_id)).await?;
     }
     Ok(())
 }

@@ -72,6 +72,23 @@ async fn a_repeated_import_requests_only_what_is_missing() {
 }
 
 #[tokio::test]
+async fn a_row_that_was_already_so_finds_its_later_request() {
+    let journey = Journey::new().await;
+    let server = Server::start(&journey, &[]).await;
+    let imported = async || results(&import(&server, "E-Mail,Team\nann@example.com,db\n", &["--action", "grant"]).await);
+    assert_eq!(server.run(&["grant", "ann@example.com", "db", "--wait"]).await.code, Some(0));
+    for _ in 0..3 {
+        assert_eq!(imported().await, "2 unchanged");
+    }
+    assert_eq!(journey.world.count("revoke_key").await, 1);
+
+    assert_eq!(server.run(&["revoke", "ann@example.com", "db", "--wait"]).await.code, Some(0));
+    assert_eq!(server.run(&["pause", "-m", "keep the request waiting"]).await.code, Some(0));
+    assert_eq!([imported().await, imported().await], ["2 requested", "2 under_way"]);
+    assert_eq!(server.end().await, Some(0));
+}
+
+#[tokio::test]
 async fn a_revoke_that_has_failed_or_is_withdrawn_is_not_under_way() {
     let journey = Journey::new().await;
     let world = &journey.world;

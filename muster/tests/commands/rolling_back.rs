@@ -378,3 +378,17 @@ async fn two_selectors_that_may_mean_one_item_are_both_named_with_the_cure() {
     shop.expect("olga", "set FILE sources[chart=redis].at=v1 --hold", 0, "").await;
     shop.expect("job", line, 8, "select both in the same way").await;
 }
+
+#[tokio::test]
+async fn the_rollback_of_a_request_keeps_its_target() {
+    let shop = Shop::new("tag: v1\n").await;
+    let rules = "rules: [{name: on-call, targets: shop, paths: access/apps/, callers: 'person:olga@x.org', hold: true}]";
+    shop.journey.forge.push_as("dora", "main", &[(FILE, Some(rules))], "Name the target").await.expect("a push");
+    shop.journey.world.set_rules(rules).await;
+    let merged = shop.expect("olga", "set FILE tag=v2 --target shop --wait --json", 0, "").await.json();
+    let request = merged["operation_id"].as_str().expect("an id");
+
+    shop.expect("olga", &format!("rollback {request} --yes --wait"), 0, "").await;
+
+    assert_eq!((shop.text().as_str(), shop.journey.world.count("operation WHERE target_key = 'shop'").await), ("tag: v1", 2));
+}

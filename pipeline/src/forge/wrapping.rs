@@ -42,7 +42,7 @@ macro_rules! wrap_forge {
                 job_output(project: &ProjectRef, facts: &MrFacts) -> Vec<JobOutput>;
                 run_again(project: &ProjectRef, facts: &MrFacts) -> Rerun;
                 open_with_prefix(project: &ProjectRef, prefix: &str) -> Vec<OpenMergeRequest>;
-                has_branch(project: &ProjectRef, branch: &str) -> bool;
+                branch_head(project: &ProjectRef, branch: &str) -> Option<String>;
                 delete_branch(project: &ProjectRef, branch: &str) -> ();
                 preflight(project: &ProjectRef) -> Preflight;
                 ci_signs(project: &ProjectRef) -> CiSigns;

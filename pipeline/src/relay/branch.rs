@@ -22,13 +22,7 @@ impl Relay {
         }
 
         let project = project_of(&batch);
-        let head = match self.forge.target_head(&ProjectRef { target_branch: batch.branch(), ..project.clone() }).await {
-            Ok(head) => Some(head),
-            // The deletion tells a branch that is gone from a repository that is gone.
-            Err(ForgeError::NotFound { .. }) => None,
-            Err(error) => return Err(error.into()),
-        };
-        if let Some(head) = head
+        if let Some(head) = self.forge.branch_head(&project, &batch.branch()).await?
             && !self.is_known_head(&batch, &project, &head).await?
         {
             tracing::warn!(event = "branch_kept", batch = %batch.id, head);

@@ -16,6 +16,7 @@ use shared::read::settle::batch::Batch;
 use shared::read::settle::deaths::{Deaths, deaths};
 use shared::store::Store;
 use shared::transactions::deliveries::{Delivery, LeaseToken};
+use shared::transactions::settle::block::Block;
 use shared::transactions::settle::note_look::{Found, NoteLook};
 use tokio::sync::{Mutex, MutexGuard};
 
@@ -25,6 +26,9 @@ use crate::forge::*;
 /// A single request becomes FAILED, so it needs more deaths than smaller batches do, which blame nobody.
 const DEATHS_ALONE: u32 = 2;
 const DEATHS_TOGETHER: u32 = 1;
+/// A call of the forge can end the process too, by the size of its answer. The cause is then not sure, so these limits blame nobody.
+const LOST_PASSES_ALONE: u64 = 10;
+const LOST_PASSES_TOGETHER: u64 = 4;
 /// After this time, the rendering goes on without the note.
 const NOTE_LIMIT: Duration = Duration::from_secs(10);
 
@@ -39,10 +43,15 @@ impl Relay {
         }
 
         let Deaths { count, members } = deaths(&self.store, batch.id).await?;
-        let is_deadly = count >= if members == 1 { DEATHS_ALONE } else { DEATHS_TOGETHER };
+        let why = "the process ended several times while it rendered the batch; check its log and its limit of memory";
+        let is_deadly =
+            if members == 1 { count >= DEATHS_ALONE } else { count >= DEATHS_TOGETHER || delivery.lost_passes >= LOST_PASSES_TOGETHER };
         if is_deadly {
-            let why = "the process ended several times while it rendered the batch; check its log and its limit of memory";
             self.blame_content(&batch, ROUND_DIED, why).await?;
+            return Ok(Performed::Done);
+        }
+        if delivery.lost_passes >= LOST_PASSES_ALONE {
+            let _ = self.store.run(&Block { batch: batch.id, code: ROUND_DIED.into(), message: why.into() }).await?;
             return Ok(Performed::Done);
         }
 

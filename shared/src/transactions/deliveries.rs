@@ -59,6 +59,8 @@ pub struct Delivery {
     pub taken_by: u8,
     /// The pass before this one has stored no result, so its process has probably ended.
     pub was_abandoned: bool,
+    /// At least so many earlier passes have stored no result. Each of them has raised the version only once.
+    pub lost_passes: u64,
 }
 
 #[derive(Debug, Clone)]
@@ -100,7 +102,7 @@ const LOCKED_AT_ONCE: usize = 100;
 const LOCK_FREE_DUE_ROWS: &str = "/* deliveries.lock_free_due_rows */ \
     SELECT dedup_key, kind, partition_key, batch_id, operation_id, payload, created_at, attempts + 1 AS attempts, taken_by, \
         GREATEST(0, TIMESTAMPDIFF(SECOND, created_at, CURRENT_TIMESTAMP(6))) AS age_s, (version + 1) DIV 2 AS passes, \
-        lease_token IS NOT NULL AS was_abandoned \
+        lease_token IS NOT NULL AS was_abandoned, GREATEST(2 * attempts + 1, version) - version AS lost_passes \
     FROM outbox FORCE INDEX (PRIMARY) WHERE dedup_key IN (\
         ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, \
         ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, \
@@ -112,7 +114,8 @@ const LOCK_FREE_DUE_ROWS: &str = "/* deliveries.lock_free_due_rows */ \
 /// After an unanswered COMMIT: the rows that this pass has leased already. Their attempt is counted.
 const READ_LEASED_ROWS: &str = "/* deliveries.read_leased_rows */ \
     SELECT dedup_key, kind, partition_key, batch_id, operation_id, payload, created_at, attempts, taken_by, \
-        GREATEST(0, TIMESTAMPDIFF(SECOND, created_at, CURRENT_TIMESTAMP(6))) AS age_s, version DIV 2 AS passes, FALSE AS was_abandoned \
+        GREATEST(0, TIMESTAMPDIFF(SECOND, created_at, CURRENT_TIMESTAMP(6))) AS age_s, version DIV 2 AS passes, \
+        FALSE AS was_abandoned, 0 AS lost_passes \
     FROM outbox FORCE INDEX (idx_due) WHERE delivered_at IS NULL AND given_up_at IS NULL AND lease_token = ? ORDER BY dedup_key";
 
 const LEASE_LOCKED_ROWS: &str = sql!(

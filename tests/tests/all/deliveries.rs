@@ -63,6 +63,7 @@ async fn a_due_effect_is_leased_to_one_holder() {
         attempts: 1,
         taken_by: 0,
         was_abandoned: false,
+        lost_passes: 0,
     };
     assert_eq!(leased, [expected]);
     let before = world.snapshot().await;

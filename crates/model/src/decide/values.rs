@@ -18,7 +18,7 @@ use crate::secrets::{Audience, InFile, Origin, Patterns, SecretPlaces, is_secret
 
 /// A longer value is not kept.
 const VALUE_BYTES_MAX: usize = 1_000;
-/// A stored digest begins so. Release 0.3.0 takes it for an encrypted value, and so for one that is not kept.
+/// A stored digest begins so. The history has such rows, so the text must not change.
 const STORED_DIGEST: &str = "ENC[muster-digest]";
 /// What people read for a key that the file does not have.
 pub const NO_VALUE: &str = "(none)";

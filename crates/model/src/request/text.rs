@@ -4,6 +4,8 @@ use std::borrow::Cow;
 
 use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE};
 
+const MARK: char = '\u{feff}';
+
 /// Decodes UTF-8 or UTF-16, with or without a byte order mark. The error is the encoding that the bytes begin with, and then break.
 pub fn unicode_of(bytes: &[u8]) -> Result<Cow<'_, str>, &'static Encoding> {
     // JSON and headings begin with an ASCII character, so UTF-16 without a mark has a 0 in its first two bytes.
@@ -13,7 +15,11 @@ pub fn unicode_of(bytes: &[u8]) -> Result<Cow<'_, str>, &'static Encoding> {
         _ => UTF_8,
     };
     let (text, encoding, has_errors) = without_mark.decode(bytes);
-    if has_errors { Err(encoding) } else { Ok(text) }
+    if has_errors {
+        return Err(encoding);
+    }
+    // A program that reads a mark as text, and saves the file again, writes a second one.
+    Ok(if text.starts_with(MARK) { text.trim_start_matches(MARK).to_owned().into() } else { text })
 }
 
 /// The error says what the body seems to be.
@@ -73,6 +79,7 @@ mod tests {
         for body in [
             text.as_bytes().to_vec(),
             marked(&[0xef, 0xbb, 0xbf], text.as_bytes()),
+            marked("\u{feff}\u{feff}".as_bytes(), text.as_bytes()),
             marked(&[0xff, 0xfe], &little),
             marked(&[0xfe, 0xff], &big),
             little,

@@ -17,10 +17,9 @@ pub struct WrittenIn {
     pub path: String,
     /// As the history names it.
     pub key: String,
-    /// `EARLIER`, or `EARLIER..REPLACED` if the edit does not have the values. Release 0.3.0 rejects the second form. With a new member
-    /// instead, it would take the rollback for ordinary edits.
+    /// `EARLIER`, or `EARLIER..REPLACED` if the edit does not have the values. Requests are stored in these forms, so they stay.
     ///
-    /// `EARLIER:PATH` if the file lacked the key in that commit, and inherited its value from PATH. Release 0.6.0 rejects this form.
+    /// `EARLIER:PATH` if the file lacked the key in that commit, and inherited its value from PATH.
     pub commit: String,
     #[serde(skip)]
     pub file: EarlierFile,

@@ -103,7 +103,7 @@ fn similar<'f>(pattern: &Pattern, files: impl Iterator<Item = &'f String>) -> Op
 }
 
 /// `None`: the names differ by more than a slip.
-pub(super) fn mistakes_in(typed: &str, name: &str) -> Option<usize> {
+fn mistakes_in(typed: &str, name: &str) -> Option<usize> {
     if Pattern::new(typed).matches_text(name) {
         return Some(0);
     }

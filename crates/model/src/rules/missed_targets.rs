@@ -1,10 +1,18 @@
 //! Finds the rules with approvals that miss their target by a typing error. A later rule would give that target away.
 
-use super::missed_files::mistakes_in;
+use edits::{distance, folded};
+
 use super::stored::RuleSet;
 use super::{Pattern, Rule};
 use crate::ids::TargetKey;
 use crate::state::Action;
+
+/// Numbered names, such as eu1 and eu2, are similar on purpose.
+fn differ_by_a_slip(one: &str, other: &str) -> bool {
+    let [one, other] = [one, other].map(folded);
+    let without_digits = |name: &str| name.replace(|letter: char| letter.is_ascii_digit(), "");
+    distance(&one, &other) == 1 && without_digits(&one) != without_digits(&other)
+}
 
 impl RuleSet {
     /// Why `allowing` must not decide a grant for this target: an earlier rule with more approvals names a similar one, which no file has.
@@ -19,10 +27,10 @@ impl RuleSet {
         let is_slip = |typed: &&Pattern| {
             typed.is_literal()
                 && TargetKey::parse(typed.as_str()).is_ok_and(|typed| self.lacks(&typed))
-                && mistakes_in(typed.as_str(), target).is_some_and(|mistakes| mistakes > 0)
+                && differ_by_a_slip(typed.as_str(), target)
         };
         let earlier = self.rules.rules.iter().take_while(|rule| rule.name != allowing.name);
-        earlier.filter(is_stricter).find_map(|rule| {
+        earlier.filter(is_stricter).filter(|rule| !Pattern::any_name(&rule.targets, target)).find_map(|rule| {
             let typed = rule.targets.iter().find(is_slip)?;
             Some(format!(
                 "no file has the target {typed} of the rule {}, and the rule {} allows the similar {target} with fewer approvals; \

@@ -141,7 +141,7 @@ fn rule(written: Value, unquoted: &BTreeSet<String>) -> (Option<Rule>, Vec<Strin
     (Some(rule), [members.problems(), conflicts].concat())
 }
 
-/// A rule only for changes, without `targets`. It is for each subject. Up to 0.4.0 each rule has `targets`, so none of these gets wider.
+/// A rule only for changes, without `targets`. It is for each subject.
 fn is_short_form(written: &Map<String, Value>) -> bool {
     let is_for_changes = match written.get("actions") {
         Some(actions) => list(actions, action).is_ok_and(|actions| actions == [Action::Change]),

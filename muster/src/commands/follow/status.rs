@@ -131,7 +131,8 @@ mod tests {
     #[test]
     fn the_notes_name_the_limit_after_a_slow_commit_and_its_end() {
         let smaller = json!({ "max_requests": 26, "until": "2027-01-04T09:30:00Z" });
-        let partition = json!({ "partition": "apps", "project": "a/b", "target_branch": "main", "smaller_batches": smaller });
+        let mut partition = partition_with("smaller_batches", smaller);
+        partition["partition"] = json!("apps");
         let notes = super::notes(&serde_json::from_value(partition).expect("a partition"));
         let end = "26 of the requests until 2027-01-04 09:30 UTC, or until `muster resume --partition apps -m REASON`";
         assert!(notes.ends_with(end), "{notes}");

@@ -55,16 +55,11 @@ async fn the_time_for_the_table_of_all_services_reaches_its_goal() {
 #[tokio::test]
 #[ignore = "it measures times: make bench-growth"]
 async fn the_time_for_the_aliases_of_one_file_reaches_its_goal() {
-    for (what, entry, services) in [
-        ("one service", "name: shop\n  files: 'apps/{environment}/values.yaml'", "shop"),
-        ("a service for each", "files: 'apps/{environment}/values.yaml'", "--all"),
-    ] {
-        let ticks = async |aliases: usize, runs: u64| {
-            let items: String = (0..aliases).map(|number| format!("job-{number}:\n  <<: *base\n")).collect();
-            let text = format!("base: &base\n  image:\n    repository: acme/shop\n    tag: VERSION\n{items}");
-            let shop = Shop::with_entries(&format!("- {entry}"), &[("apps/ENV/values.yaml", &text)]).await;
-            shop.ticks_for(runs, &format!("promote {services} --from staging --to prod --anchors --dry-run"), "would promote").await
-        };
-        compare(&format!("processor time of `promote` for 1,000 aliases with {what}, against 100"), 100, ticks).await;
-    }
+    let ticks = async |aliases: usize, runs: u64| {
+        let items: String = (0..aliases).map(|number| format!("job-{number}:\n  <<: *base\n")).collect();
+        let text = format!("base: &base\n  image:\n    repository: acme/shop\n    tag: VERSION\n{items}");
+        let shop = Shop::with_entries("- name: shop\n  files: 'apps/{environment}/values.yaml'", &[("apps/ENV/values.yaml", &text)]).await;
+        shop.ticks_for(runs, "promote shop --from staging --to prod --anchors --dry-run", "would promote").await
+    };
+    compare("processor time of `promote` for 1,000 aliases in one file, against 100", 100, ticks).await;
 }

@@ -109,7 +109,7 @@ const CASES: &[Case] = &[
     ("keep_form", 250, |n, _| beside_edit("keep_form", &items("0", n))),
     ("written_in", 250, |n, _| beside_edit("written_in", &items(r#"{"path":"a","key":"a","commit":"a"}"#, n))),
     ("requests of a call", 1_000, |n, _| Input::Batch(format!(r#"{{"requests":[{}]}}"#, items("{}", n)))),
-    ("text of an order", 64 * KIB, |n, x| read("get", &format!(r#""at":["a"],"path":"{}""#, format!("{x}/").repeat(n / 2)))),
+    ("text of an order", 64 * KIB, |n, x| read("get", &format!(r#""path":"access/key.yaml","at":["{}"]"#, x.repeat(n)))),
     ("list of an order", 10_000, |n, x| read("get", &format!(r#""path":"access/steps.yaml","at":[{}]"#, items(&format!("{x:?}"), n)))),
     ("levels of an order", 30, |n, _| read("get", &format!(r#""path":"access/a.yaml","at":[{{"a":{}}},"a"]"#, nested(n)))),
     ("services", 10_000, |n, _| read("plan_promotion", &format!(r#""from":"a","to":"b","services":[{}]"#, numbered(r#""s#""#, n)))),
@@ -181,7 +181,6 @@ async fn the_server_survives_each_input_past_its_limit() {
         let (status, text) = sent.unwrap_or_else(|why| panic!("seed {seed}: no answer to {factor} times the limit of {name}: {why}"));
 
         let problems = problems(status, &text);
-        println!("{name} × {factor}: {status} at tick {}: {problems:.200}", server.processor_ticks());
         // An input at its limit can have other mistakes than its size.
         let is_right = if factor == 1 { !SIZE_WORDS.iter().any(|words| problems.contains(words)) } else { !problems.is_empty() };
         if status >= 500 || !is_right {
@@ -203,7 +202,9 @@ fn problems(status: u16, answer: &str) -> String {
     let words = match status {
         400 | 413 => &answer["detail"],
         _ if answer["outcome"] == "refused" => &answer["reason"],
-        _ => &answer["layout_problems"][0],
+        // Its other problems are only warnings.
+        _ if answer["layout_problems"].to_string().contains("Until that is corrected") => &answer["layout_problems"][0],
+        _ => &Value::Null,
     };
     words.as_str().unwrap_or_default().to_owned()
 }

@@ -152,7 +152,7 @@ async fn a_colleague_gets_an_approved_access_and_none_before_the_rules() {
 }
 
 #[tokio::test]
-async fn the_first_rules_give_a_job_only_versions_and_let_nobody_approve_their_own_request() {
+async fn the_first_rules_limit_a_job_to_versions_and_need_another_approver() {
     let (olga, server) = Olga::with_list("members: [ben, cy]\n").await;
     let journey = &olga.checkout.journey;
     let issuer = Issuer::start().await;

@@ -77,7 +77,7 @@ async fn a_dry_run_finds_a_name_that_is_no_plain_entry() {
 }
 
 #[tokio::test]
-async fn a_file_without_its_plain_content_keeps_an_offboard_incomplete_until_it_is_listed() {
+async fn an_offboard_is_incomplete_until_an_unsearchable_file_is_listed() {
     let files = [
         (CORE, "members: [ben]\n"),
         ("large.csv", "version https://git-lfs.github.com/spec/v1\noid sha256:00\nsize 9\n"),

@@ -9,7 +9,7 @@ use edits::Step;
 use model::ids::{BatchId, OperationId};
 use model::state::FailCause;
 use muster_tests::deadline::within;
-use muster_tests::journey::{Journey, stop_at};
+use muster_tests::journey::{Journey, order, stop_at};
 use muster_tests::probes::{At as Point, Pause};
 use muster_tests::{begin_fail, fail, grant, request};
 use pipeline::forge::*;
@@ -107,6 +107,32 @@ async fn a_server_that_is_killed_for_another_reason_blames_nobody() {
 
     finish(&journey, batch, Progress::Succeeded).await;
     assert_eq!(journey.status_of(&alone).await, "MERGED");
+}
+
+#[tokio::test]
+async fn many_deaths_in_calls_divide_a_batch_and_then_wait_for_an_operator() {
+    let journey = Journey::new().await;
+    let first = journey.world.admitted(grant("ann", "db")).await;
+    journey.world.admitted(grant("ben", "db")).await;
+
+    let both = journey.world.claimed("both").await;
+    for _ in 0..4 {
+        die_in_call(&journey, both).await;
+    }
+    finish(&journey, both, Progress::Failed).await;
+
+    let alone = journey.world.claimed("alone").await;
+    for _ in 0..10 {
+        die_in_call(&journey, alone).await;
+    }
+    let _ = journey.relay.drive_batch(alone, Duration::ZERO, stop_at()).await.expect("the database answers");
+    assert_eq!(journey.world.count("merge_batch WHERE status = 4 AND code = 'round_died'").await, 1);
+    assert_eq!(journey.status_of(&first).await, "IN_BATCH");
+
+    let unblock = order("unblock", json!({ "batch_id": alone }));
+    assert_eq!(ops::handle(&journey.relay, unblock, stop_at()).await.expect("an answer")["outcome"], "done");
+    finish(&journey, alone, Progress::Succeeded).await;
+    assert_eq!(journey.status_of(&first).await, "MERGED");
 }
 
 #[tokio::test]

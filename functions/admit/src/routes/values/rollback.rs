@@ -199,7 +199,7 @@ fn repeated(sent: &Change, target: &TargetKey) -> Answered {
 /// Adds the inherited values to the histories, and takes out the values that the caller may not read. So the caller cannot try guesses
 /// of them, and its plan names their commits instead.
 fn prepare<'h>(view: &View<'_>, inheritance: &Inheritance, histories: impl IntoIterator<Item = &'h mut Vec<Landed>>, to: Option<&str>) {
-    let to = to.filter(|_| inherited::is_readable(view, inheritance));
+    let to = if to.is_some() && inherited::is_readable(view, inheritance) { to } else { None };
     for history in histories {
         inheritance.name_inherited(history, to);
         *history = view.changes(history);

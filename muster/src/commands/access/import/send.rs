@@ -3,13 +3,17 @@
 //! The idempotency key of a row comes from its content, so a second import finds the request of the first one. If that request has
 //! ended, it says nothing about the access today. The row is then sent with a key that comes from that request, and the server decides.
 //! A revoke can meet that same request again. Then only a random key gets the present state.
+//!
+//! A key also keeps a refusal such as "already so". A grant then gets a second key, which it uses only if a dry run has accepted it.
+//! So that key stays free for the row's request, and the next import finds that request.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use api::admissions::{Admitted, ItemResult, ItemResults, NewRequest, NewRequests};
 use api::problems::ProblemAnswer;
 use model::state::{AccessStatus, OperationStatus, ProposalStatus};
-use reqwest::Method;
+use reqwest::{Method, StatusCode};
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use tokio::time::{Instant, sleep};
@@ -31,6 +35,8 @@ const PATIENCE: Duration = Duration::from_secs(30);
 const PATIENCE_FOR_ROUNDS: Duration = Duration::from_secs(900);
 /// Marks the part of a key that is random, and comes from no request.
 const RANDOM: &str = "random-";
+/// Marks the second key of a grant.
+const AFTER_REFUSAL: &str = "refused-";
 
 /// What follows from the answer for one row.
 enum Next {
@@ -56,7 +62,7 @@ pub async fn all(client: &Client, rows: &mut [Row], dry_run: bool, screen: &Scre
             bytes += item.to_string().len();
             bytes <= BYTES_AT_ONCE
         });
-        let results = call(client, items.collect(), dry_run).await?;
+        let results = send(client, items.collect(), |at| !dry_run && open[at].1.starts_with(AFTER_REFUSAL), dry_run).await?;
         let rest = open.split_off(results.len());
         let mut again = Vec::new();
         let mut later = Vec::new();
@@ -105,6 +111,22 @@ type RowAnswer = ItemResult<ProblemAnswer>;
 fn item(body: &NewRequest, after: &str) -> Value {
     let key = format!("import-{}", hex::encode(Sha256::digest(format!("{}{after}", json!(body)))));
     json!(NewRequest { idempotency_key: Some(key), ..body.clone() })
+}
+
+/// An item for which `is_rehearsed` is true is sent only if its dry run meets no conflict.
+async fn send(client: &Client, items: Vec<Value>, is_rehearsed: impl Fn(usize) -> bool, dry_run: bool) -> Result<Vec<RowAnswer>, Failure> {
+    let mut answers = BTreeMap::new();
+    let rehearsed: Vec<usize> = (0..items.len()).filter(|at| is_rehearsed(*at)).collect();
+    if !rehearsed.is_empty() {
+        let results = call(client, rehearsed.iter().map(|at| items[*at].clone()).collect(), true).await?;
+        answers.extend(rehearsed.into_iter().zip(results).filter(|(_, result)| result.http_status == StatusCode::CONFLICT.as_u16()));
+    }
+
+    let (positions, open): (Vec<usize>, Vec<Value>) = items.into_iter().enumerate().filter(|(at, _)| !answers.contains_key(at)).unzip();
+    if !open.is_empty() {
+        answers.extend(positions.into_iter().zip(call(client, open, dry_run).await?));
+    }
+    Ok(answers.into_values().collect())
 }
 
 async fn call(client: &Client, requests: Vec<Value>, dry_run: bool) -> Result<Vec<RowAnswer>, Failure> {
@@ -168,7 +190,10 @@ fn judge(row: &mut Row, after: &str, result: &RowAnswer) -> Next {
             row.ends(Outcome::Unchanged, "there was no access; the revoke ends its open proposal as REFUSED");
         }
         // A stored refusal does not say how the access is now.
-        None if result.problem.as_ref().is_some_and(|problem| problem.facts.duplicate) => return Next::KeyAfter(after.to_owned()),
+        None if result.problem.as_ref().is_some_and(|problem| problem.facts.duplicate) => {
+            let is_grant = row.action == Some(Action::Grant);
+            return Next::KeyAfter(if is_grant { format!("{AFTER_REFUSAL}{after}") } else { after.to_owned() });
+        }
         None => return judge_refusal(row, result),
     }
     Next::Done

@@ -15,7 +15,8 @@ async fn a_misspelt_target_of_a_rule_with_approvals_closes_the_similar_one() {
         ("payrol", "payroll, wiki", false),
         // A file has the first target, and no file has one that is similar to the second.
         ("payrolls", "'*'", false),
-        ("vault", "'*'", false),
+        ("payroll.eu", "'*'", false),
+        ("payroll2", "'*'", false),
     ] {
         let world = World::new().await;
         let rules = format!(
