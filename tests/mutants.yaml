@@ -4167,6 +4167,7 @@
 - id: R-claim-spared
   what: "of a paused partition only revokes are claimed"
   file: shared/src/read/claim/gate.rs
+  within: "pause.spares_revokes => (Some(Claimable::Revokes)"
   text: "Claimable::Revokes"
   replacement: "Claimable::All"
   killers: [access::revokes::a_pause_except_for_revokes_claims_only_revokes]
