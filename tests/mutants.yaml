@@ -4175,6 +4175,7 @@
 - id: R-claim-frozen
   what: "of a frozen partition only revokes are claimed"
   file: shared/src/read/claim/gate.rs
+  within: "Some(frozen), _) => (Some(Claimable::DuringFreeze)"
   text: "Claimable::DuringFreeze"
   replacement: "Claimable::All"
   killers: [claim::freezes::a_claim_takes_only_revokes_from_the_first_to_the_last_second_of_a_window]
