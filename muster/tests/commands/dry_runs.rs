@@ -154,7 +154,8 @@ impl Site {
             let proposal = self.journey.world.proposed(&person(name), grant(name, target)).await;
             self.both(&format!("{line} -m end"), 0, proposal.as_str()).await;
         }
-        self.both("rules on -m again", 1, "muster-rules.yaml").await;
+        self.both("rules on -m again", 0, "commit_sha").await;
+        self.both("rules off -m again", 0, "done").await;
     }
 
     /// Both partitions have the teams `core` and `new`.

@@ -63,8 +63,10 @@ fn every_setting_of_a_partition_is_documented_with_its_default() {
     let rows = rows("## Settings of a partition");
     let source = documents::read("functions/ops/src/settings/partitions.rs");
     let (_, reader) = source.split_once("fn wish_from(").expect("the function that reads the settings");
-    let (reader, _) = reader.split_once("fn listing(").expect("the function after it");
-    let fields = arguments(reader, &[".text(", ".texts(", ".flag(", ".value_or_null(", "listing(fields, ", "text_list(fields, "]);
+    let (reader, _) = reader.split_once("fn limits(").expect("the function after it");
+    let members = reader.split("order.").skip(1).filter_map(|rest| rest.split([',', '.', ')', ' ']).next());
+    // That member has the limits.
+    let fields = members.filter(|name| *name != "settings");
     let known = fields.chain(Limits::NAMES.iter().copied()).map(str::to_owned).collect();
     let mut breaches = documents::differences(DOCUMENT, "setting", &column(&rows, 0), &known);
     let defaults = Limits::NAMES.iter().zip(Limits::default().values());
