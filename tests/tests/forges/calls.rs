@@ -15,7 +15,7 @@ const CALLS_OF_A_BATCH: usize = 27;
 
 /// The batch gets the two hints that it needs: one for the passed check, and one for the merge. Each other hint costs a look.
 #[tokio::test]
-async fn a_small_batch_costs_26_calls_and_one_for_each_file() {
+async fn a_small_batch_costs_27_calls_and_one_for_each_file() {
     let files =
         [("apps/staging/shop.yaml", "tag: v1\n"), ("apps/staging/mail.yaml", "tag: v2\n"), ("apps/production/shop.yaml", "tag: v3\n")];
     let mut site = Site::with_files(&files).await;
