@@ -70,7 +70,7 @@ fn edit(path: &str, at: &str, value: &str) -> Input {
 }
 
 fn beside_edit(name: &str, list: &str) -> Input {
-    change(&format!(r#""edits":[{{"path":"access/{name}.yaml","at":["a"],"set":"1","create":true}}],"{name}":[{list}]"#))
+    change(&format!(r#""edits":[{{"path":"access/{name}.yaml","at":["a"],"set":"v1","create":true}}],"{name}":[{list}]"#))
 }
 
 fn read(action: &str, members: &str) -> Input {
@@ -191,7 +191,7 @@ async fn the_server_survives_each_input_past_its_limit() {
 
     // The same process also renders all that it has accepted.
     let last = journey.world.admitted(grant("last", "db")).await;
-    until("the end of all requests", async || (journey.world.count("merge_batch_request").await == 0).then_some(())).await;
+    until("the end of all requests", async || (journey.world.count("operation WHERE status IN (1, 2)").await == 0).then_some(())).await;
     assert_eq!(journey.status_of(&last).await, "MERGED");
     assert_eq!(server.end().await, Some(0));
 }
