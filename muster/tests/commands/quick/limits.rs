@@ -201,7 +201,7 @@ fn problems(status: u16, answer: &str) -> String {
     let answer: Value = serde_json::from_str(answer).expect("JSON");
     let words = match status {
         400 | 413 => &answer["detail"],
-        _ if answer["outcome"] == "refused" => &answer["reason"],
+        _ if answer["action"] == "set_rules" && answer["outcome"] == "refused" => &answer["reason"],
         // Its other problems are only warnings.
         _ if answer["layout_problems"].to_string().contains("Until that is corrected") => &answer["layout_problems"][0],
         _ => &Value::Null,
