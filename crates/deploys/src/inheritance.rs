@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use edits::{Edit, Step};
 use model::decide::values::Kept;
 use model::decide::values::order::Mark;
 use model::request::ChangedPlace;
@@ -13,7 +14,7 @@ use crate::file::{File, Files};
 use crate::layout::{Chain, ServiceLayout};
 use crate::outline::kustomize_image;
 use crate::table::{Cell, Key, Known, Layers, Table};
-use crate::versions::without_name;
+use crate::versions::{whole_value, without_name};
 
 /// The declared services that read some files.
 #[derive(Debug, Clone)]
@@ -28,7 +29,7 @@ pub type Texts = BTreeMap<String, Result<String, String>>;
 
 impl Readers {
     /// Adds a key that the history may lack.
-    pub fn add_key(&mut self, path: &str, edit: &edits::Edit) {
+    pub fn add_key(&mut self, path: &str, edit: &Edit) {
         let name = ChangedPlace(Some(edit)).key_with_item();
         if self.paths.contains(path) && !self.known.keys.iter().any(|key| key.path == path && key.name == name) {
             let place = Some(place_of(edit.clone()));
@@ -89,9 +90,21 @@ fn overrides_of(table: &Table, hold: &Mark, environment: &str) -> usize {
     overridden.filter(|key| holds_key(hold, &table.known.keys[**key])).count()
 }
 
+/// Whether a later file has `null`, a text or a list in place of a map above this key. Helm then drops the key with its map.
+fn is_dropped(key: &Key, chain: &Chain, texts: &Texts) -> bool {
+    let Some(place) = &key.place else { return false };
+    let keys = whole_value(&place.at).iter().take_while(|step| matches!(step, Step::Key(_))).count();
+    let maps: Vec<Edit> = (1..keys).map(|steps| Edit { at: place.at[..steps].to_vec(), ..place.clone() }).collect();
+
+    chain.after(&key.path).iter().any(|path| {
+        let Some(Ok(text)) = texts.get(path) else { return false };
+        edits::values_at(path, text, &Vec::from_iter(&maps)).into_iter().flatten().flatten().any(|value| !value.is_object())
+    })
+}
+
 /// A hold from whose key an environment gets its value in `before`. In `after`, it gets another value, or the same from another key.
-/// A held tag also protects its digest, and the other way round.
-pub fn passed_hold<'p>(before: &'p Table, after: &Table, holds: &'p [Mark]) -> Option<(&'p Mark, &'p str)> {
+/// A held tag also protects its digest, and the other way round. `texts` are those of the two tables.
+pub fn passed_hold<'p>(before: &'p Table, after: &Table, texts: [&Texts; 2], holds: &'p [Mark]) -> Option<(&'p Mark, &'p str)> {
     before.lines.iter().filter(|line| line.part.is_some()).flat_map(|line| &line.cells).find_map(|cell| {
         let deciding = || cell.value.deciding().iter().chain(cell.partner.iter().flat_map(Layers::deciding));
         let hold = holds.iter().find(|hold| deciding().any(|key| holds_key(hold, &before.known.keys[*key])))?;
@@ -99,7 +112,8 @@ pub fn passed_hold<'p>(before: &'p Table, after: &Table, holds: &'p [Mark]) -> O
         let environment = cell.chain.environment.as_str();
         let [old, new] = [before, after].map(|table| received(table, before.key(cell), environment, |_, _| true));
         let [had_image, has_image] = [before, after].map(|table| sets_an_image(table, before.key(cell), environment));
-        let is_overridden = overrides_of(after, hold, environment) > overrides_of(before, hold, environment);
+        let [had_lost, has_lost] = texts.map(|texts| is_dropped(before.key(cell), &cell.chain, texts));
+        let is_overridden = overrides_of(after, hold, environment) > overrides_of(before, hold, environment) || has_lost && !had_lost;
         (old != new || had_image && !has_image || is_overridden).then_some((hold, environment))
     })
 }

@@ -382,7 +382,7 @@ async fn two_selectors_that_may_mean_one_item_are_both_named_with_the_cure() {
 #[tokio::test]
 async fn the_rollback_of_a_request_keeps_its_target() {
     let shop = Shop::new("tag: v1\n").await;
-    let rules = "rules: [{name: on-call, targets: shop, paths: access/apps/, callers: 'person:olga@x.org', hold: true}]";
+    let rules = "rules: [{name: on-call, actions: change, targets: shop, subjects: '*', paths: access/apps/, callers: 'person:olga@x.org', hold: true}]";
     shop.journey.forge.push_as("dora", "main", &[(FILE, Some(rules))], "Name the target").await.expect("a push");
     shop.journey.world.set_rules(rules).await;
     let merged = shop.expect("olga", "set FILE tag=v2 --target shop --wait --json", 0, "").await.json();

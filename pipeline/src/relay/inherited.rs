@@ -127,9 +127,9 @@ impl Check<'_> {
 
         let mut refused = Vec::new();
         for member in members {
-            let Some(after) = texts_after(member, &files, &texts) else { continue };
-            let after = readers.table(&after, self.scope.places, self.scope.secrets);
-            if let Some((_, environment)) = passed_hold(&before, &after, &holds_against(member, &holds, has_rules)) {
+            let Some(edited) = texts_after(member, &files, &texts) else { continue };
+            let after = readers.table(&edited, self.scope.places, self.scope.secrets);
+            if let Some((_, environment)) = passed_hold(&before, &after, [&texts, &edited], &holds_against(member, &holds, has_rules)) {
                 // The requester may not be allowed to read the hold.
                 let reason =
                     format!("{environment} gets a held value that this change would alter; once the hold is released, start a new job");

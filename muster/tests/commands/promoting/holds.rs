@@ -28,22 +28,31 @@ impl Shop {
 }
 
 #[tokio::test]
-async fn an_override_with_the_held_value_takes_no_environment_out_of_the_hold() {
+async fn no_override_takes_an_environment_out_of_a_hold() {
     let shop = Shop::declaring(&INHERITING).await;
     shop.expect("olga", &set("base/cart", "image.tag=v0 --hold --wait"), 0, "").await;
 
-    shop.expect("olga", &set("prod/cart", "image.tag=v0 --wait"), 8, HELD).await;
+    for words in ["image.tag=v0", "image:=null", "image=a/cart:v9"] {
+        shop.expect("olga", &set("prod/cart", &format!("{words} --wait")), 8, HELD).await;
+    }
 
     shop.expect("olga", &set("prod/cart", "replicas=6 --wait"), 0, "").await;
     shop.expect("olga", &set("staging/cart", "image.tag=v3 --wait"), 0, "").await;
     assert_eq!(shop.text("prod/cart"), "replicas: 6");
+    shop.expect("olga", &set("prod/cart", "image.pullPolicy=Always --wait"), 0, "").await;
 }
 
 #[tokio::test]
 async fn a_hold_stops_the_open_batch_of_another_partition() {
     for (words, code, said) in [("image.tag=v2", 8, HELD), ("replicas=6", 0, "")] {
         let shop = Shop::declaring(&INHERITING).await;
-        shop.expect("olga", "partition set default --allow envs/base/ --allow envs/staging/ --allow envs/prod/ -m split", 0, "").await;
+        shop.expect(
+            "olga",
+            "partition set default --allow access/ --allow envs/base/ --allow envs/staging/ --allow envs/prod/ -m split",
+            0,
+            "",
+        )
+        .await;
         shop.expect("olga", "partition split prod --folder envs/prod/ -m split", 0, "").await;
         let open = shop.leave_open(&set("prod/cart", words)).await;
 

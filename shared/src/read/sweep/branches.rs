@@ -85,10 +85,9 @@ const LIST_RECENT_BATCHES: &str = sql!(
 );
 
 const LIST_UNSETTLED_BATCHES: &str = sql!(
-    "/* branches.list_unsettled_batches */ SELECT batch.id FROM merge_batch batch FORCE INDEX (idx_status_updated) \
-    WHERE batch.status IN ({BatchStatus::Running}, {BatchStatus::Blocked}) \
-        AND EXISTS (SELECT 1 FROM branch_commit brought FORCE INDEX (idx_commit_batch) \
-            WHERE brought.batch_id = batch.id AND brought.project = ? AND brought.target_branch = ?)"
+    "/* branches.list_unsettled_batches */ SELECT DISTINCT batch.id FROM merge_batch batch FORCE INDEX (idx_status_updated) \
+    STRAIGHT_JOIN branch_commit brought FORCE INDEX (idx_commit_batch) ON brought.batch_id = batch.id \
+    WHERE batch.status IN ({BatchStatus::Running}, {BatchStatus::Blocked}) AND brought.project = ? AND brought.target_branch = ?"
 );
 
 const READ_STATUSES: &str = "/* branches.read_statuses */ SELECT batch.id, batch.status \

@@ -83,7 +83,7 @@ async fn an_objection_outlives_a_failed_pipeline() {
 
 #[tokio::test]
 async fn an_objection_stays_if_the_forge_no_longer_lists_its_reviewer() {
-    let team = Team::new(ForgeKind::GitLab).await;
+    let team = Team::new(ForgeKind::GitHub).await;
     team.deploy("shop", "v2").await;
     let first = team.opened_after(None).await;
     team.tested.request_changes(iid(&first)).await;

@@ -56,7 +56,7 @@ async fn an_operator_without_a_person_still_sends_what_needs_no_approval() {
 #[tokio::test]
 async fn an_open_proposal_that_hides_its_requester_is_not_admitted() {
     let world = World::new().await;
-    for callers in ["operators", "operators, {claims: {repository: acme/shop}}"] {
+    for callers in ["operators", "operators, {claims: {iss: 'https://ci.example.com', repository: acme/shop}}"] {
         world.set_rules(&give("'token:bobs-token'")).await;
         let proposal = world.proposed(&operator(Kind::Token, "bobs-token"), grant(ANN, "db")).await;
         world.set_rules(&give(callers)).await;
@@ -72,8 +72,9 @@ async fn an_open_proposal_that_hides_its_requester_is_not_admitted() {
 #[tokio::test]
 async fn a_job_that_its_claims_name_gets_its_approval() {
     let world = World::new().await;
-    world.set_rules(&give("operators, {claims: {repository: acme/shop}}")).await;
+    world.set_rules(&give("operators, {claims: {iss: 'https://ci.example.com', repository: acme/shop}}")).await;
     let mut job = Identity { kind: Kind::Job, ..Identity::named(principal("job")) };
+    job.claims.insert("iss".to_owned(), "https://ci.example.com".into());
     job.claims.insert("repository".to_owned(), "acme/shop".into());
 
     let proposal = world.proposed(&job, grant(ANN, "db")).await;
