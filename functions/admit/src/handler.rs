@@ -30,6 +30,7 @@ pub use caller::{bearer, identity, standing};
 pub use lambda::{handle, plain_request};
 pub use route::ROUTES;
 pub use routes::start::page;
+pub use web::body::unpacked;
 use web::problems;
 pub use web::problems::NOT_FOUND;
 pub use web::{csv, problem_pages};

@@ -70,7 +70,11 @@ fn wrong_field(event: &Value) -> Option<InputError> {
     event.as_object()?.iter().find_map(|(name, value)| {
         let why = serde_json::from_value::<Manual>(serde_json::json!({ name: value })).err()?;
         let name: String = name.chars().take(80).collect();
-        let sentence = format!("{name}: {why}; no round was run");
+        let sentence = match name.as_str() {
+            "max_requests" => format!("{name} must be a whole number from 1 to {}; no round was run", u32::MAX),
+            "dry_run" => format!("{name} must be true or false; no round was run"),
+            _ => format!("{name}: {why}; no round was run"),
+        };
         let is_known = FIELDS.contains(&name.as_str());
         Some(if is_known { InputError::invalid(&name, sentence) } else { InputError::unknown(&name, sentence) })
     })
@@ -87,6 +91,7 @@ mod tests {
             let mistake = json!(read(json!({ field: "A B" })).err());
             assert!(mistake["field"] == field && mistake["code"] == code, "{mistake}");
         }
+        assert!(read(json!({ "max_requests": "1" })).is_err_and(|why| why.sentence.starts_with("max_requests must be a whole number")));
     }
 
     #[test]

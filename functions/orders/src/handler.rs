@@ -16,6 +16,7 @@ use api::ops::{Outcome, Refusal};
 use http::{Response, StatusCode};
 use model::ids::{PartitionKey, Principal};
 use model::input_error::InputError;
+use model::request::text_of;
 use model::rules::Identity;
 use model::rules::rights::{About, Act, Rights};
 use ops::{Deployment, ORDER_BYTES_MAX};
@@ -34,7 +35,6 @@ pub const READS_PATH: &str = "/ops/read";
 
 const NOT_AN_OPERATOR: ProblemType = ProblemType { status: 403, name: "not-an-operator", title: "Only operators may do this" };
 const INVALID_REQUEST: ProblemType = ProblemType { status: 400, name: "invalid-request", title: "The request is not valid" };
-const TOO_LARGE: ProblemType = ProblemType { status: 413, name: "too-large", title: "The body is too large" };
 const UNAVAILABLE: ProblemType = ProblemType { status: 503, name: "unavailable", title: "The database cannot be reached" };
 const RETRY_S: u32 = 5;
 
@@ -68,12 +68,7 @@ async fn order(state: &OrdersState, request: &Request, stop_at: Instant) -> Resu
     let signed_in = Caller::checked(&state.api, request, false).await?;
     let caller = &*signed_in.identity;
     let relay = &state.relay;
-    let bytes = request.body().len();
-    if bytes > ORDER_BYTES_MAX {
-        let why = format!("nothing was done, because the body has {bytes} bytes and the limit is {ORDER_BYTES_MAX}");
-        return Err(TOO_LARGE.because(why).with("bytes", bytes).with("bytes_max", ORDER_BYTES_MAX));
-    }
-    let document: Value = serde_json::from_slice(request.body()).unwrap_or_default();
+    let document = document_of(request)?;
     let Heading { action } = Heading::deserialize(&document).unwrap_or_default();
     let mut parsed = if let Value::Object(event) = document { Some(event) } else { None };
     let act = Act::of_action(&action);
@@ -120,6 +115,13 @@ async fn order(state: &OrdersState, request: &Request, stop_at: Instant) -> Resu
     let mut event = Value::Object(event);
     state.deployment.describe_in(&mut event);
     checked(ops::handle(relay, event, stop_at).await.map_err(unavailable)?)
+}
+
+/// Decodes the body as all other routes do. A text that is not JSON gives `null`.
+fn document_of(request: &Request) -> Result<Value, Problem> {
+    let body = admit::unpacked(request, ORDER_BYTES_MAX)?;
+    let text = text_of(&body).map_err(|why| invalid(vec![InputError::general(why)]))?;
+    Ok(serde_json::from_str(&text).unwrap_or_default())
 }
 
 fn checked(answer: Value) -> Result<Value, Problem> {

@@ -15,7 +15,10 @@ use crate::web::problems;
 const GZIP: [u8; 2] = [0x1f, 0x8b];
 
 /// The decompressed body. The limit applies before and after the decompression.
-pub(crate) fn unpacked(request: &Request, bytes_max: usize) -> Result<Cow<'_, [u8]>, Problem> {
+///
+/// # Errors
+/// The body is too large, or cannot be decompressed.
+pub fn unpacked(request: &Request, bytes_max: usize) -> Result<Cow<'_, [u8]>, Problem> {
     let packed = request.body().as_slice();
     if packed.len() > bytes_max {
         return Err(problems::too_large(packed.len(), bytes_max));

@@ -1,12 +1,17 @@
 //! Bodies in the forms that programs, web forms and people send: Muster accepts them, or names the reason for the refusal.
 
 use std::io::Write;
+use std::sync::Arc;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use flate2::Compression;
 use flate2::write::GzEncoder;
+use lambda_http::http::Request;
+use model::rules::Identity;
+use muster_tests::journey::{Journey, stop_at};
 use muster_tests::*;
+use orders::OrdersState;
 use serde_json::{Value, json};
 
 use crate::http::{ALICE, Api, BOB, HttpAnswer, event, grant_body, with_header};
@@ -118,4 +123,30 @@ async fn a_new_target_is_reported_once() {
     let answer = send(&api, "/requests/batch", &[], batch.to_string().as_bytes()).await;
     let is_new = |at: usize| answer.body["results"][at]["request"].get("target_is_new").cloned();
     assert_eq!((is_new(0), is_new(1)), (Some(json!(true)), None));
+}
+
+#[tokio::test]
+async fn an_order_can_have_the_same_encodings_as_a_request() {
+    let journey = Journey::new().await;
+    journey.forge.push_as("dora", "main", &[("access/a.yaml", Some("tag: v41\n"))], "Add a file").await.expect("a commit");
+    let api = Api::of(&journey.world);
+    let state = OrdersState { api: api.state.clone(), relay: journey.relay.clone(), deployment: ops::Deployment::default() };
+    let operator = Arc::new(Identity { is_operator: true, ..muster_tests::rules::person("olga") });
+
+    let plain = json!({ "action": "get", "target_key": "default", "path": "access/a.yaml", "at": ["tag"] }).to_string();
+    let marked = format!("\u{feff}{plain}");
+    for (body, status, said) in [
+        (marked.clone().into_bytes(), 200, "v41"),
+        (marked.encode_utf16().flat_map(u16::to_le_bytes).collect(), 200, "v41"),
+        (plain.encode_utf16().flat_map(u16::to_be_bytes).collect(), 200, "v41"),
+        (packed(marked.as_bytes()), 200, "v41"),
+        (b"{\"action\":\"gr\xfcn\"}".to_vec(), 400, "Latin-1"),
+        (packed(&vec![b' '; 2 * ops::ORDER_BYTES_MAX]), 413, "the limit is 1048576"),
+    ] {
+        for path in ["/ops", "/ops/read"] {
+            let request = Request::post(path).extension(Arc::clone(&operator)).body(body.clone()).expect("a request");
+            let answer = orders::respond(&state, request, stop_at()).await;
+            assert!(answer.status().as_u16() == status && answer.body().contains(said), "{path}, {said}: {answer:?}");
+        }
+    }
 }
