@@ -148,7 +148,7 @@ pub async fn texts(at: At<'_>, files: &[(String, String)]) -> ForgeResult<Vec<Te
 /// As [`texts`], but gives each text to `take` with the number of its file. So only the texts of one call are in memory.
 pub(crate) async fn each_text(at: At<'_>, files: &[(String, String)], mut take: impl FnMut(usize, Text) + Send) -> ForgeResult<()> {
     let sentence = |why: Unread| match why {
-        Unread::NotText => "the file is not UTF-8 text, so its entries cannot be changed".to_owned(),
+        Unread::NotText(why) => why.to_string(),
         Unread::TooLarge => format!("the file has more than {EDITED_BYTES_MAX} bytes, so its entries cannot be changed"),
     };
     each_content(at, files, |number, text| take(number, text.map_err(sentence))).await
@@ -156,7 +156,7 @@ pub(crate) async fn each_text(at: At<'_>, files: &[(String, String)], mut take: 
 
 /// Why a file has no text.
 pub(crate) enum Unread {
-    NotText,
+    NotText(edits::NotText),
     TooLarge,
 }
 
@@ -187,7 +187,7 @@ async fn text_of(at: At<'_>, file: &(String, String), known: Option<&String>) ->
     }
     Ok(match at.forge.read_file(at.project, at.commit, &file.0, &file.1).await? {
         FileContent::Text(text) => Ok(text),
-        FileContent::NotText => Err(Unread::NotText),
+        FileContent::NotText(why) => Err(Unread::NotText(why)),
         FileContent::TooLarge => Err(Unread::TooLarge),
     })
 }

@@ -58,7 +58,7 @@ pub async fn read(At { forge, project, commit }: At<'_>, stored: Option<&RulesFi
             }
             Ok(RulesOnBranch::Valid(Snapshot { commit_sha, blob_id: file.blob_id, rules }))
         }
-        FileContent::NotText => unusable(format!("{FILE} is not UTF-8 text")),
+        FileContent::NotText(why) => unusable(format!("{FILE}: {why}")),
         FileContent::TooLarge => unusable(format!("{FILE} has more than {EDITED_BYTES_MAX} bytes")),
     }
 }

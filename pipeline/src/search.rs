@@ -145,7 +145,7 @@ impl<'s> Search<'s> {
                     }
                 }
                 // Text in UTF-16 can be valid UTF-8 with a zero between its letters.
-                Ok(_) | Err(Unread::NotText) => self.add_unread(path, "it is not UTF-8 text", &mut part),
+                Ok(_) | Err(Unread::NotText(_)) => self.add_unread(path, "it is not UTF-8 text", &mut part),
                 Err(Unread::TooLarge) => self.add_unread(path, "it has more than 4 MiB", &mut part),
             }
         })

@@ -282,7 +282,7 @@ pub(super) fn file_content(body: Option<Vec<u8>>, blob_id: &str) -> ForgeResult<
     if blob_id_of(&content) != blob_id {
         return Err(ForgeError::unreachable("the answer to \"read a file\" is not the file's content".to_owned()));
     }
-    Ok(String::from_utf8(content).map_or(FileContent::NotText, FileContent::Text))
+    Ok(edits::text_of(content).map_or_else(FileContent::NotText, FileContent::Text))
 }
 
 /// Git's object id of a blob with this content.

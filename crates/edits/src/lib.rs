@@ -80,7 +80,7 @@ pub use plan::{Applied, MemberResult, apply, holds, inverse};
 pub use read::{
     Parsed, documents, documents_as_written, documents_resolved, entries_at, is_alias, is_repeated, merged, value_at, values_at,
 };
-pub use refusal::{Cause, Refusal};
+pub use refusal::{Cause, NotText, Refusal, text_of};
 pub use restore::{Return, restore};
 pub use unfit::UnfitValue;
 

@@ -37,6 +37,7 @@ pub(crate) fn locate(tree: &mut Tree, index: &mut Index, document: usize, edit: 
         let last = done + 1 == edit.at.len();
         let missing = || Cause::Missing { what: describe::place(&edit.at[..=done]) };
         let id = tree.at(slot);
+        tree.reach(id);
         refuse_shared(tree, id, edit)?;
         let enters = matches!(step, Step::Key(key) if key == embedded::STEP);
         let is_empty_text = tree.text(id) == Some("") && tree.nodes[id].place.is_some_and(|place| place.shape != Shape::BlockText);
@@ -55,7 +56,10 @@ pub(crate) fn locate(tree: &mut Tree, index: &mut Index, document: usize, edit: 
         slot = match (&tree.nodes[id].kind, step) {
             (Kind::Map(_), Step::Key(key)) => match index.key(tree, id, key) {
                 Some(at) => Slot::Value { map: id, index: at },
-                None if index.key(tree, id, "<<").is_some() => return Err(Cause::Inherited { what: describe::place(&edit.at[..=done]) }),
+                None if let Some(merge) = index.key(tree, id, "<<") => {
+                    tree.reach(tree.pairs(id)[merge].key);
+                    return Err(Cause::Inherited { what: describe::place(&edit.at[..=done]) });
+                }
                 None if last => return Ok((Spot::NoKey(id), around)),
                 None if takes_away => return Ok((Spot::Nowhere, around)),
                 None if !edit.create => return Err(missing()),
@@ -100,6 +104,7 @@ pub(crate) fn locate(tree: &mut Tree, index: &mut Index, document: usize, edit: 
             around.may_vanish |= matches!(shape, Some(Shape::Tables | Shape::Implied));
         }
     }
+    tree.reach(tree.at(slot));
     refuse_shared(tree, tree.at(slot), edit)?;
     Ok((Spot::There(slot), around))
 }
@@ -195,6 +200,9 @@ pub(crate) fn follow_by<'s>(
                 items.filter(|item| crate::values::holds_pairs(tree, *item, &pairs)).collect()
             }
         };
+        if let Some(last) = found.last() {
+            tree.reach(*last);
+        }
         id = match (&found[..], step) {
             ([], _) => return Ok((id, &at[done..])),
             ([one], _) => *one,

@@ -17,7 +17,7 @@ pub fn mistakes(path: &str, text: &str, members: &[&[Edit]]) -> Vec<Option<Refus
     let mut tree = format.and_then(|format| syntax::read(format, text).ok());
     let mut refusal = |edit: &Edit, all: &[Edit]| {
         let cause = mistake(path, tree.as_mut()?, edit, all, members)?;
-        Some(Refusal { file: path.to_owned(), place: describe::place(&edit.at), cause })
+        Some(Refusal { file: path.to_owned(), place: describe::place(&edit.at), cause, line: None })
     };
     members.iter().map(|edits| edits.iter().find_map(|edit| refusal(edit, edits))).collect()
 }

@@ -4,6 +4,7 @@ use crate::change::change;
 use crate::exchange::{self, exchange};
 use crate::index::Index;
 use crate::locate::follow;
+use crate::source::line_of;
 use crate::tree::Tree;
 use crate::{Action, Cause, Edit, Format, Refusal, describe, documents, lines, parts, syntax};
 
@@ -133,7 +134,9 @@ impl Plan<'_> {
                         open.tree.undo_to(now);
                         open.exists = existed;
                     }
-                    return Err(self.refusal(edit, cause));
+                    let reached = open.as_ref().and_then(|open| open.tree.reached).filter(|_| cause.needs_line());
+                    let text = self.text.as_deref().unwrap_or_default().trim_start_matches(syntax::BYTE_ORDER_MARK);
+                    return Err(Refusal { line: reached.map(|at| line_of(text, at)), ..self.refusal(edit, cause) });
                 }
             }
         }
@@ -142,7 +145,7 @@ impl Plan<'_> {
     }
 
     fn refusal(&self, edit: &Edit, cause: Cause) -> Refusal {
-        Refusal { file: self.path.to_owned(), place: describe::place(&edit.at), cause }
+        Refusal { file: self.path.to_owned(), place: describe::place(&edit.at), cause, line: None }
     }
 
     fn format_of(&self, edit: &Edit) -> Option<Format> {
@@ -223,6 +226,7 @@ impl Open {
             lines::check(value)?;
         }
         let tree = &mut self.tree;
+        tree.reached = None;
         let Some(document) = documents::choose(tree, edit)? else {
             return if edit.action == Action::Unset { Ok(Vec::new()) } else { Err(documents::which(tree)) };
         };

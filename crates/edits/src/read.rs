@@ -160,7 +160,7 @@ fn value_in(parsed: &mut Parsed, path: &str, text: &str, edit: &Edit, take: Take
         let Some(part) = part else { return take(tree, id, edit) };
         Ok(tree.text(id).and_then(|text| Some(text[parts::range(text, part)?].into())))
     };
-    read().map_err(|cause| Refusal { file: path.to_owned(), place: describe::place(&edit.at), cause })
+    read().map_err(|cause| Refusal { file: path.to_owned(), place: describe::place(&edit.at), cause, line: None })
 }
 
 /// Whether a value of [`documents_as_written`] stands for a YAML alias.
@@ -224,7 +224,7 @@ fn read_with(
         check(&tree)?;
         Ok(tree.documents.iter().map(|root| value(&tree, *root)).collect())
     };
-    read().map_err(|cause| Refusal { file: path.to_owned(), place: String::new(), cause })
+    read().map_err(|cause| Refusal { file: path.to_owned(), place: String::new(), cause, line: None })
 }
 
 #[cfg(test)]

@@ -6,12 +6,39 @@ use crate::{Advice, UnfitValue};
 
 /// An edit that cannot be applied: the file, the place and the cause.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
-#[error("{file}: {}{cause}", if place.is_empty() { String::new() } else { format!("{place}: ") })]
+#[error("{file}: {}{cause}{}", if place.is_empty() { String::new() } else { format!("{place}: ") }, self.line_in_words())]
 pub struct Refusal {
     pub file: String,
     /// The place as [`describe`](crate::describe) writes it; empty for the whole file.
     pub place: String,
     pub cause: Cause,
+    /// The line of the part of the file that is in the way, unless the cause names it.
+    pub line: Option<usize>,
+}
+
+impl Refusal {
+    /// The end of the message. It is empty without a line.
+    pub fn line_in_words(&self) -> String {
+        self.line.map(|line| format!(" (line {line})")).unwrap_or_default()
+    }
+}
+
+/// A file that is not UTF-8.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
+#[error("the file is not UTF-8 text in line {line}; save it as UTF-8")]
+pub struct NotText {
+    pub line: usize,
+}
+
+/// The text of a file.
+///
+/// # Errors
+/// If it is not UTF-8.
+pub fn text_of(file: Vec<u8>) -> Result<String, NotText> {
+    String::from_utf8(file).map_err(|why| {
+        let valid = &why.as_bytes()[..why.utf8_error().valid_up_to()];
+        NotText { line: valid.split(|byte| *byte == b'\n').count() }
+    })
 }
 
 /// Why an edit cannot be applied.
@@ -77,4 +104,20 @@ pub enum Cause {
     NotRestorable { reason: String },
     #[error("the edits of this file need too much time; send fewer edits in one request")]
     TooMuchWork,
+}
+
+impl Cause {
+    /// Whether the form of one part of the file is in the way.
+    pub(crate) fn needs_line(&self) -> bool {
+        matches!(
+            self,
+            Self::WrongType { .. }
+                | Self::Shared
+                | Self::Inherited { .. }
+                | Self::Ambiguous { .. }
+                | Self::Repeated { .. }
+                | Self::WholeBlock { .. }
+                | Self::OtherValues { .. }
+        )
+    }
 }

@@ -41,7 +41,7 @@ impl Return {
 pub fn restore(path: &str, present: Option<&str>, earlier: Option<&str>, asked: &[Return]) -> Result<Option<String>, Refusal> {
     restored(path, present, earlier, asked).map_err(|cause| {
         let places: Vec<String> = asked.iter().map(|one| describe::place(&one.edit().at)).collect();
-        Refusal { file: path.to_owned(), place: places.join(", "), cause }
+        Refusal { file: path.to_owned(), place: places.join(", "), cause, line: None }
     })
 }
 

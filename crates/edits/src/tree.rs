@@ -29,6 +29,8 @@ pub(crate) struct Tree {
     pub blocks: HashSet<Id>,
     /// The names by which edits removed entries.
     pub removed_as: HashMap<Id, String>,
+    /// The first byte of the last entry on the path of the present edit. A refusal names its line.
+    pub reached: Option<usize>,
     /// The number of undone changes.
     pub undone: usize,
     done: Vec<Done>,
@@ -135,6 +137,11 @@ impl Tree {
     pub fn start(&self, id: Id) -> Option<usize> {
         let node = &self.nodes[id];
         node.place.or_else(|| self.nodes[node.replaces?].place).map(|place| place.start)
+    }
+
+    /// Notes that an edit has come to this node. A new node has no place, so the entry around it stays noted.
+    pub fn reach(&mut self, id: Id) {
+        self.reached = self.nodes[id].place.map(|place| place.mark).or(self.reached);
     }
 
     pub fn at(&self, slot: Slot) -> Id {

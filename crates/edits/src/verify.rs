@@ -23,9 +23,17 @@ pub(crate) fn check(wanted: &Tree, read: &Tree, text: &str) -> Result<(), String
         format!("line {line} has the YAML tag {tag}, which would also apply to the new value; edit the file by hand")
     } else if innermost.is_some_and(|(id, _)| wanted.open_text == Some(id)) {
         format!("the block text in line {line} ends the file without a line end, and would get one; add it by hand first")
+    } else if innermost.is_some_and(|(a, b)| has_grown(wanted, a, read.text(b))) {
+        format!("comments or blank lines below the edit would join the block text in line {line}; remove them by hand first")
     } else {
         format!("the file would have a different content, because of the way in which line {line} is written; edit the file by hand")
     })
+}
+
+/// Whether an unchanged block text is read with more lines.
+fn has_grown(wanted: &Tree, id: Id, read: Option<&str>) -> bool {
+    let is_block = wanted.nodes[id].place.is_some_and(|place| place.shape == Shape::BlockText);
+    is_block && wanted.text(id).zip(read).is_some_and(|(old, new)| new.len() > old.len() && new.starts_with(old.trim_end()))
 }
 
 /// The error has the first nodes that differ, and then the nodes around them.

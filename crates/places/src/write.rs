@@ -151,7 +151,11 @@ impl Person {
 /// The editor's advice for an anchor is meant for the edits of callers.
 fn worded(refusal: &Refusal) -> String {
     let advice = "a YAML anchor repeats this part in another place; give its place \"anchors\": \"edit\", or edit the file by hand";
-    if matches!(refusal.cause, Cause::Shared) { format!("{}: {}: {advice}", refusal.file, refusal.place) } else { refusal.to_string() }
+    if matches!(refusal.cause, Cause::Shared) {
+        format!("{}: {}: {advice}{}", refusal.file, refusal.place, refusal.line_in_words())
+    } else {
+        refusal.to_string()
+    }
 }
 
 /// The files that a wave changes.

@@ -63,7 +63,7 @@ pub const EDITED_BYTES_MAX: usize = 4 * 1024 * 1024;
 pub enum FileContent {
     Text(String),
     /// Its bytes are not UTF-8.
-    NotText,
+    NotText(edits::NotText),
     /// It exceeds [`EDITED_BYTES_MAX`].
     TooLarge,
 }

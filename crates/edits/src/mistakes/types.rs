@@ -52,7 +52,7 @@ pub fn two_readings(path: &str, edit: &Edit, present: Option<&Value>) -> Option<
         ("a number", Advice::SendNumber.to_string())
     };
     let cause = format!("{why}, so you may mean {other} or a text; for {other}, {advice}; for a text, {}", Advice::Insist);
-    Some(Refusal { file: path.to_owned(), place: describe::place(&edit.at), cause: Cause::Mistake(cause) })
+    Some(Refusal { file: path.to_owned(), place: describe::place(&edit.at), cause: Cause::Mistake(cause), line: None })
 }
 
 /// The edits, with a number or a boolean instead of each text that fits the value at its place. It reads the file once.

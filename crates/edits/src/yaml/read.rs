@@ -1,6 +1,6 @@
 //! Reads YAML into a tree.
 
-use granit_parser::{Event, Parser, ScalarStyle, StructureStyle, Tag};
+use granit_parser::{ErrorKind, Event, Parser, ScalarStyle, ScanError, StructureStyle, Tag};
 
 use super::place::find_places;
 use super::quote::reads_as_other_than_text;
@@ -9,7 +9,7 @@ use crate::tree::{Id, Kind, NodeSpan, Pair, Shape, Tree};
 pub(crate) fn read(text: &str) -> Result<Tree, String> {
     let mut reader = Reader::default();
     for event in Parser::new_from_str(text) {
-        let (event, span) = event.map_err(|error| error.to_string())?;
+        let (event, span) = event.map_err(|error| in_words(&error, text))?;
         let range = span.byte_range().ok_or("the parser does not report all positions")?;
         reader.event(event, NodeSpan { start: range.start, end: range.end, ..NodeSpan::default() });
     }
@@ -24,6 +24,18 @@ pub(crate) fn read(text: &str) -> Result<Tree, String> {
     }
     text.clone_into(&mut tree.text);
     Ok(tree)
+}
+
+/// For a tab below a plain value, the parser names the line of that value.
+fn in_words(error: &ScanError, text: &str) -> String {
+    let has_tab = |line: &str| line.trim_start_matches(' ').starts_with('\t') && line.trim_start().starts_with(|first| first != '#');
+    let above = error.marker().line();
+    match text.lines().skip(above).position(has_tab) {
+        Some(between) if *error.kind() == ErrorKind::TabInPlainScalar => {
+            format!("line {} is indented by a tab; replace it by spaces", above + between + 1)
+        }
+        _ => error.to_string(),
+    }
 }
 
 #[derive(Default)]

@@ -56,10 +56,48 @@ fn a_refusal_names_the_cause_and_the_line() {
         ("a: 1\nimage: !Sub \"${Reg}/api:v1\"\n", &["image", "|tag"], "line 2 has the YAML tag !Sub"),
         ("a: 1\nb: 2\na: 3\n", &["b"], "the key \"a\" appears twice in one map, the second time in line 3"),
         ("a: 1\nb:\u{a0}2\nc: 3\n", &["a"], "line 2 has a no-break space"),
+        ("m:\n  a: 1\n\tb: 2", &["m", "a"], "line 3 is indented by a tab"),
+        ("m:\n  a: 1\n\t\n\t# c\n \tb: 2", &["m", "a"], "line 5 is indented by a tab"),
         ("image:\n\u{a0}\u{a0}tag: v1\n", &["image", "tag"], "line 2 has a no-break space"),
     ] {
         let refusal = after(text, set(at, "v2")).unwrap_err();
         assert!(refusal.contains(said), "{refusal}");
     }
     assert_eq!(after("note: 5\u{a0}km\n", set(&["tag"], "v2")).unwrap(), "note: 5\u{a0}km\ntag: v2\n");
+}
+
+#[test]
+fn a_refusal_ends_with_the_line_that_is_in_the_way() {
+    let anchors = "a: &x\n  k: 1\nb: *x\nc:\n  <<: *x";
+    for (path, text, edit, cause, line) in [
+        ("a.yaml", anchors, set(&["a", "k"], "x"), "a YAML anchor", 1),
+        ("a.yaml", anchors, set(&["b", "new"], "x"), "a YAML anchor", 3),
+        ("a.yaml", anchors, set(&["c", "new"], "x"), "a merge key", 5),
+        ("a.yaml", "\u{feff}z: 1\r\na: b\r\n", set(&["a", "b"], "x"), "needs a map", 2),
+        ("a.yaml", "z: 1\na:\n  b: c\n", set(&["a"], "x"), "has a map", 2),
+        ("a.yaml", "z: |\n  y: 1\n  a: b\n", set(&["z", "|yaml", "a", "b"], "x"), "needs a map", 3),
+        ("a.json", "{\n\"z\": 1,\n\"a\": 2\n}", json!({ "at": ["a"], "add": "x" }), "needs a list", 3),
+        ("a.toml", "z = 1\n[t]\na = 2\n", set(&["t", "a", "b"], "x"), "needs a map", 3),
+        ("a.hcl", "z = 1\na = 2\n", set(&["a", "b"], "x"), "needs a map", 2),
+        ("a.env", "A=1\nB=2\nA=3\n", json!({ "at": ["A"], "set": "x", "format": "env" }), "more than once", 3),
+    ] {
+        let applied = edits::apply(path, Some(text), &[vec![serde_json::from_value(edit).unwrap()]]);
+        let refusal = applied.outcomes[0].as_ref().unwrap_err().to_string();
+        assert!(refusal.contains(cause) && refusal.ends_with(&format!(" (line {line})")), "{text:?}: {refusal}");
+    }
+
+    assert_eq!(edits::text_of(b"a: 1\nb: gr\xfcn\n".to_vec()), Err(edits::NotText { line: 2 }));
+    assert_eq!(edits::text_of("b: grün\n".into()).as_deref(), Ok("b: grün\n"));
+}
+
+#[test]
+fn a_removal_is_refused_if_later_lines_would_join_a_block_text() {
+    let unset = |at: &[&str]| json!({ "at": at, "unset": true });
+    for (text, at, line) in
+        [("m:\n  s: |\n    x\n  k: old # funky\n     # more\n  n: 1", &["m", "k"][..], 2), ("s: |+\n  x\nk: old\n\nn: 1", &["k"], 1)]
+    {
+        let refusal = after(text, unset(at)).unwrap_err();
+        assert!(refusal.contains(&format!("would join the block text in line {line};")), "{refusal}");
+    }
+    assert_eq!(after("s: |+\n  x\nk: old\nn: 1", unset(&["k"])).unwrap(), "s: |+\n  x\nn: 1");
 }

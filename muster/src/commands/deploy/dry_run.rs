@@ -136,6 +136,7 @@ fn read<'p>(root: &Path, path: &'p str) -> std::io::Result<Option<(&'p str, Base
         }
     }
     let file = root.join(path);
-    let text = file.try_exists()?.then(|| std::fs::read_to_string(file)).transpose()?;
+    let bytes = file.try_exists()?.then(|| std::fs::read(file)).transpose()?;
+    let text = bytes.map(edits::text_of).transpose().map_err(std::io::Error::other)?;
     Ok(text.map(|text| (path, object(FileKind::File, Some(Ok(text))))))
 }

@@ -57,7 +57,7 @@ impl<'c> Text<'c> {
             && !old.is_string()
         {
             match self.written_over(old) {
-                Err(cause) => return Some(Refusal { file: path.clone(), place: edits::place(&edit.at), cause }),
+                Err(cause) => return Some(Refusal { file: path.clone(), place: edits::place(&edit.at), cause, line: None }),
                 Ok(Action::Set(Value::String(_))) => {}
                 Ok(_) => return None,
             }

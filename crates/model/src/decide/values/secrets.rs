@@ -227,7 +227,7 @@ mod tests {
             (set("image: shop:v1", &["image", "|tag"], "v 4711"), "4711"),
             (refused("ann\n", json!({ "at": [], "format": "lines", "add": "4711\nben" })).0.cause, "4711"),
         ] {
-            let stored = Refusal { file: "a.yaml".into(), place: "door".into(), cause }.to_string();
+            let stored = Refusal { file: "a.yaml".into(), place: "door".into(), cause, line: None }.to_string();
             assert!(stored.contains(value) && quotes_value(&stored), "{stored}");
             assert_eq!(rejection(&stored, Patterns::NONE), stored);
             let shown = rejection(&stored, &patterns);
