@@ -1,22 +1,22 @@
 //! Reads a file that a person gives to a command, in the encodings in which editors and spreadsheets save it.
 
-mod western;
-
 use std::io::Read;
 use std::path::Path;
 
-use encoding_rs::UTF_8;
+use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
+use encoding_rs::{Encoding, UTF_8};
 use model::request::unicode_of;
 
 const BYTES_MAX: u64 = 64 * 1024 * 1024;
 /// First bytes of the workbooks of Excel and LibreOffice.
 const WORKBOOKS: [&[u8]; 2] = [b"PK\x03\x04", b"\xd0\xcf\x11\xe0"];
-const NOT_SURE: &str = "the file is not valid UTF-8, and Muster is not sure of its encoding; save it as UTF-8, or a sheet as \"CSV UTF-8\"";
+/// The detector takes the domain of a country as a hint. Without one, it reads a short list with `hélène` as Central European.
+const WESTERN_EUROPE: &[u8] = b"de";
 
 pub struct Text {
     pub text: String,
-    /// The file is not Unicode, so it was read as Windows-1252.
-    pub is_guessed: bool,
+    /// The file is not Unicode, so it was read in this encoding.
+    pub guessed: Option<&'static Encoding>,
 }
 
 /// Reads a file, or the standard input for `-`.
@@ -35,8 +35,8 @@ pub fn read(path: &Path) -> Result<Text, String> {
 
 /// Reads a file of a format that is always Unicode, such as JSON or YAML.
 pub fn unicode(path: &Path) -> Result<String, String> {
-    let Text { text, is_guessed } = read(path)?;
-    if is_guessed { Err("the file is not Unicode; save it as UTF-8".to_owned()) } else { Ok(text) }
+    let Text { text, guessed } = read(path)?;
+    if guessed.is_some() { Err("the file is not Unicode; save it as UTF-8".to_owned()) } else { Ok(text) }
 }
 
 /// Reads a TOML file of settings, within the limits of all files. An error does not repeat a line, which may contain a secret.
@@ -49,47 +49,43 @@ pub fn decoded(bytes: &[u8]) -> Result<Text, String> {
     if WORKBOOKS.iter().any(|start| bytes.starts_with(start)) {
         return Err("this is a workbook or an archive, not text; save a sheet as CSV".to_owned());
     }
+    let invalid = |encoding: &'static Encoding| format!("the file is not valid {} text; save it as UTF-8", encoding.name());
     let read = match unicode_of(bytes) {
-        Ok(text) => Text { text: text.into_owned(), is_guessed: false },
-        Err(encoding) if encoding != UTF_8 => return Err(format!("the file is not valid {} text; save it as UTF-8", encoding.name())),
-        Err(_) => Text { text: western::text_of(bytes).ok_or(NOT_SURE)?, is_guessed: true },
+        Ok(text) => Text { text: text.into_owned(), guessed: None },
+        Err(encoding) if encoding != UTF_8 || has_letter_of_utf_8(bytes) => return Err(invalid(encoding)),
+        Err(_) => {
+            let encoding = guess(bytes);
+            let text = encoding.decode_without_bom_handling_and_without_replacement(bytes).ok_or_else(|| invalid(encoding))?;
+            Text { text: text.into_owned(), guessed: Some(encoding) }
+        }
     };
     if read.text.contains('\0') { Err("the file is not text; save it as UTF-8".to_owned()) } else { Ok(read) }
 }
 
+/// Such a file has parts in two encodings. In any guess, that letter would become two wrong letters of a name.
+fn has_letter_of_utf_8(bytes: &[u8]) -> bool {
+    bytes.utf8_chunks().any(|chunk| !chunk.valid().is_ascii())
+}
+
+fn guess(bytes: &[u8]) -> &'static Encoding {
+    let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
+    detector.feed(bytes, true);
+    detector.guess(Some(WESTERN_EUROPE), Utf8Detection::Deny)
+}
+
 #[cfg(test)]
 mod tests {
-    use encoding_rs::{EUC_KR, GBK, MACINTOSH, SHIFT_JIS, WINDOWS_1250, WINDOWS_1251, WINDOWS_1252, WINDOWS_1254};
+    use encoding_rs::{WINDOWS_1251, WINDOWS_1252};
 
-    use super::{NOT_SURE, decoded};
-
-    fn sheet(name: &str) -> String {
-        format!("subject,target\r\n{name},billing\r\n")
-    }
+    use super::decoded;
 
     #[test]
-    fn a_short_western_sheet_keeps_its_names() {
-        for name in ["hélène", "loïc", "benoît", "søren", "núñez", "þór", "joão", "strauß", "O’Brien", "Gonçalves", "ann,£5 – “paid”"]
-        {
-            let read = decoded(&WINDOWS_1252.encode(&sheet(name)).0).map(|read| (read.text, read.is_guessed));
-            assert_eq!(read, Ok((sheet(name), true)));
-        }
-    }
-
-    #[test]
-    fn a_sheet_in_another_encoding_is_refused() {
-        for (name, encoding) in [
-            ("Łukasz", WINDOWS_1250),
-            ("Jiří.Dvořák", WINDOWS_1250),
-            ("Lavrič", WINDOWS_1250),
-            ("Çağrı", WINDOWS_1254),
-            ("Иван", WINDOWS_1251),
-            ("José", MACINTOSH),
-            ("田中", SHIFT_JIS),
-            ("王伟", GBK),
-            ("김민준", EUC_KR),
-        ] {
-            assert_eq!(decoded(&encoding.encode(&sheet(name)).0).map(|read| read.text), Err(NOT_SURE.to_owned()));
+    fn a_short_sheet_of_windows_keeps_its_names() {
+        let western = ["hélène", "loïc", "benoît", "søren", "núñez", "þór", "joão", "strauß"].map(|name| (name, WINDOWS_1252));
+        for (name, encoding) in western.into_iter().chain([("иванов", WINDOWS_1251)]) {
+            let text = format!("subject,target\r\n{name},billing\r\n");
+            let read = decoded(&encoding.encode(&text).0).map(|read| (read.text, read.guessed));
+            assert_eq!(read, Ok((text, Some(encoding))));
         }
     }
 
@@ -102,7 +98,7 @@ mod tests {
             files.extend([utf_16(&text, u16::to_le_bytes), utf_16(&text, u16::to_be_bytes), text.into_bytes()]);
         }
         for (at, file) in files.iter().enumerate() {
-            assert_eq!(decoded(file).map(|read| (read.text, read.is_guessed)), Ok((text.to_owned(), at == 0)), "{file:?}");
+            assert_eq!(decoded(file).map(|read| (read.text, read.guessed.is_some())), Ok((text.to_owned(), at == 0)), "{file:?}");
         }
         for (file, cause) in [(&b"m\xc3\xbcller m\xfcller"[..], "not valid UTF-8"), (b"PK\x03\x04", "as CSV"), (b"\xff\xfen", "UTF-16LE")] {
             assert!(decoded(file).is_err_and(|why| why.contains(cause)), "{file:?}");

@@ -57,12 +57,12 @@ pub struct Import {
 
 pub async fn import(client: &Client, import: Import, screen: &Screen) -> Result<(), Failure> {
     let wrong = |why: String| Failure::new(Kind::Usage, format!("{}: {why}", import.file.display()));
-    let Text { text, is_guessed } = input::read(&import.file).map_err(wrong)?;
+    let Text { text, guessed } = input::read(&import.file).map_err(wrong)?;
     let sheet = sheet::read(&text, &import.columns).map_err(wrong)?;
     if import.action.is_none() && !sheet.columns.contains(&Column::Action) {
         return Err(wrong("there is no column action; add one, or add --action grant or --action revoke".to_owned()));
     }
-    let mut notes = notes(&sheet, is_guessed);
+    let mut notes = notes(&sheet, guessed);
     if import.dry_run && sheet.lines.len() > send::ROWS_AT_ONCE {
         notes.push(format!("A dry run checks seats and the limit of proposals for only {} rows at a time.", send::ROWS_AT_ONCE));
     }

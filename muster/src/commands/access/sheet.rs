@@ -92,10 +92,10 @@ fn cell(text: &str) -> String {
 }
 
 /// Says what was guessed or left out.
-pub(super) fn notes(sheet: &Sheet, is_guessed: bool) -> Vec<String> {
+pub(super) fn notes(sheet: &Sheet, guessed: Option<&'static encoding_rs::Encoding>) -> Vec<String> {
     let mut notes = Vec::new();
-    if is_guessed {
-        notes.push("The file is not Unicode, so it is read as Windows-1252. Check the names with accents.".to_owned());
+    if let Some(encoding) = guessed {
+        notes.push(format!("The file is not Unicode, so it is read as {}. Check the names with accents.", encoding.name()));
     }
     notes.extend(sheet.title.iter().map(|line| format!("Row {} is ignored, because it is above the headings.", line.number)));
     for (at, heading) in sheet.headings.cells.iter().enumerate().filter(|(at, _)| sheet.columns[*at] == Column::Ignored) {

@@ -37,7 +37,7 @@ pub fn chosen(text: &str) -> Result<Chosen, String> {
 /// The persons with several names, and notes on what was left out. The error is the first mistake in the file.
 pub fn rows(file: &Text, chosen: &[Chosen]) -> Result<(Vec<Row>, Vec<String>), String> {
     let sheet = read_by(&file.text, |cells| columns(cells, chosen), NO_HEADINGS)?;
-    let mut notes = notes(&sheet, file.is_guessed);
+    let mut notes = notes(&sheet, file.guessed);
     // By the folded name: the position of its person in `rows`.
     let mut seen: BTreeMap<String, usize> = BTreeMap::new();
     let mut rows: Vec<Row> = Vec::new();
@@ -135,7 +135,7 @@ mod tests {
 
     fn read(text: &str, options: &[&str]) -> Result<Vec<String>, String> {
         let options: Vec<Chosen> = options.iter().map(|one| chosen(one).expect("an option")).collect();
-        let (found, _) = rows(&Text { text: text.to_owned(), is_guessed: false }, &options)?;
+        let (found, _) = rows(&Text { text: text.to_owned(), guessed: None }, &options)?;
         Ok(found.iter().map(|row| format!("{} {}", row.number, row.names.join(" "))).collect())
     }
 
