@@ -2376,7 +2376,7 @@ components:
                     `people`: the merge request lacks an approval, or has an open thread. `target_red`: the pipeline of the target
                     branch itself fails. `division`: a batch failed, and smaller batches find the request at fault. `failing_batch`:
                     Muster is withdrawing the previous batch. `forge_away`: the forge does not answer, limits the calls, refuses
-                    the commit, or does not give a file or a commit that the request needs.
+                    the commit or the merge, or does not give a file or a commit that the request needs.
                     `operator`: a batch is BLOCKED until an operator acts. `frozen`: the partition is in a freeze window.
                   enum: [next_round, batch_before, pipeline, paused, people, target_red, division, failing_batch, forge_away, operator, frozen]
                 reason: { type: string }

@@ -643,6 +643,20 @@
   replacement: "accepted.is_some()"
   killers: [http::batch::an_item_that_is_already_so_overtakes_an_earlier_one]
 
+- id: R-refusal-forbidden-file
+  what: "a change that depends on a forbidden file is refused"
+  file: shared/src/transactions/admit/clearing.rs
+  text: "member.forbidden_file.as_deref()"
+  replacement: "None::<&str>"
+  killers: [http::batch::an_item_that_needs_a_forbidden_file_is_overtaken_too]
+
+- id: R-already-so-unseen
+  what: "a grant that the reader does not follow is never already so"
+  file: shared/src/transactions/admit/checks/grant.rs
+  text: "is_seen_by_reader(&access.granted, request, &partition.layout)"
+  replacement: "(is_seen_by_reader(&access.granted, request, &partition.layout) || true)"
+  killers: [places::repeated_calls::a_repeated_grant_returns_after_a_revert_also_outside_the_places]
+
 - id: R-refusal-other-place
   what: "a change of another key overtakes nothing"
   file: shared/src/transactions/admit/refusals.rs

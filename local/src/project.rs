@@ -66,6 +66,7 @@ pub async fn admit_with_id(stack: &Stack, id: &str, person: &str, body: &Value) 
         is_operator,
         caller: Some(Arc::new(identity)),
         read_version: None,
+        forbidden_file: None,
     };
     let store = Store::new(StoreOptions::new(&stack.database_url)).map_err(anyhow::Error::msg)?;
     let admit = Admit { members: &[member], terms: Terms::default(), has_seen_rules: &AtomicBool::new(true) };

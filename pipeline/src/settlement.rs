@@ -45,6 +45,7 @@ use shared::{BoxFuture, StoreError};
 use crate::forge::{Forge, ForgeWords, MrFacts, MrState, Rerun};
 use crate::relay::{Relay, begin_fail, project_of, signature};
 use deciding::{Decided, decide_fully};
+pub(crate) use head::is_as_rendered;
 pub(crate) use look::landed;
 pub use look::{Asker, Held, Landed, Look, carried, held_now, landed_as, look, merge_request_of};
 use look::{Observed, observe, report};

@@ -83,9 +83,8 @@ impl Effect {
         }
     }
 
-    /// Domain event `batch.review_needed`. Its key has no version, because a batch has it once.
-    pub fn publish_review_needed(batch: &CausingBatch) -> Self {
-        let name = "batch.review_needed";
+    /// Domain event `batch.review_needed|blocked` of a batch that stays RUNNING. Its key has no version, because a batch has it once.
+    pub fn publish_wait(name: &'static str, batch: &CausingBatch) -> Self {
         Self { dedup_key: format!("{name}:{}:1", batch.token.hex()), ..Self::publish_batch(name, batch, BatchStatus::Running) }
     }
 

@@ -105,7 +105,7 @@ pub struct AdmitGroup {
 impl Admit {
     pub fn member(self) -> Member {
         let Self { principal, key, operation, request, .. } = self;
-        Member { principal, key, operation, request, is_operator: false, caller: None, read_version: None }
+        Member { principal, key, operation, request, is_operator: false, caller: None, read_version: None, forbidden_file: None }
     }
 }
 

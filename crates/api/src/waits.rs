@@ -112,6 +112,8 @@ pub enum Wait<'s> {
     TargetBranch,
     /// The merge request lacks an approval, or has an open thread.
     People,
+    /// The forge refuses the merge, and Muster tries again.
+    Refusal,
     Pipeline,
 }
 
@@ -148,6 +150,7 @@ impl<'s> Wait<'s> {
             _ if batch.is_blocked() => Self::Operator { is_failing },
             _ if is_failing => Self::Withdrawal,
             BatchStep::WaitsForTarget => Self::TargetBranch,
+            BatchStep::MergeRefused => Self::Refusal,
             step if step.waits_for_people() => Self::People,
             _ if batch.merge_request.is_none() => Self::Opening { has_failed: batch.cannot_open },
             _ => Self::Pipeline,
@@ -167,6 +170,7 @@ impl<'s> Wait<'s> {
             Self::Opening { has_failed: true } => (FORGE_AWAY, "not_started"),
             Self::TargetBranch => ("target_red", "target_red"),
             Self::People => ("people", "waits_for_people"),
+            Self::Refusal => (FORGE_AWAY, "merge_request_open"),
             Self::Pipeline => ("pipeline", "merge_request_open"),
         }
     }
@@ -179,7 +183,7 @@ impl<'s> Wait<'s> {
 /// For this time, a missing check is normal.
 const CHECKS_APPEAR_S: u64 = 30;
 
-/// A requester's code if the forge does not answer, limits the calls, or refuses the commit.
+/// A requester's code if the forge does not answer, limits the calls, or refuses the commit or the merge.
 pub const FORGE_AWAY: &str = "forge_away";
 
 /// Why a request waits in this freeze. The sender of a hold also reads how it can pass.
@@ -295,6 +299,10 @@ pub fn tell_requester(situation: &Situation, revokes: bool, usual_s: Option<u64>
             let merge_request = words.unwrap_or(ForgeWords::GITLAB).merge_request;
             let note = note.map(|note| format!("; {note}")).unwrap_or_default();
             say(format!("{what} waits for people: its {merge_request} lacks an approval, or has an open thread{note}"), None)
+        }
+        Wait::Refusal => {
+            let note = note.map(|note| format!(": {note}")).unwrap_or_default();
+            say(format!("{what} waits, because the forge refuses its merge{note}; Muster tries again each minute"), None)
         }
         Wait::Opening { has_failed: true } => {
             say(format!("{what} has not started, because the forge refuses it or does not answer; Muster tries again"), None)

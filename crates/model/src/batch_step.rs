@@ -98,6 +98,8 @@ steps! {
         WaitsForPeople = "waits_for_people",
         /// The pipeline of the target branch fails without the batch.
         WaitsForTarget = "waits_for_target",
+        /// The forge has refused the merge for a reason that only its own words tell. Muster repeats the merge.
+        MergeRefused = "merge_refused",
     }
 }
 

@@ -62,6 +62,7 @@ const STEPS = {
   unblocked: "an operator has unblocked it",
   merging: "Muster waits for the result of a merge",
   held_by_forge: "its checks have passed, but the forge does not allow the merge",
+  merge_refused: "the forge refuses its merge, and Muster tries again",
   branch_outdated: "its branch is being brought up to date",
   updating_branch: "its branch is being brought up to date",
   head_accepted: "its branch has a new commit, which needs a pipeline",

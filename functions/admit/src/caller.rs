@@ -81,7 +81,16 @@ impl Caller {
     pub fn member(&self, key: RequestKey, request: model::request::Request) -> Member {
         let principal = self.principal.clone();
         let caller = Some(Arc::clone(&self.identity));
-        Member { principal, key, operation: OperationId::new(), request, is_operator: self.is_operator, caller, read_version: None }
+        Member {
+            principal,
+            key,
+            operation: OperationId::new(),
+            request,
+            is_operator: self.is_operator,
+            caller,
+            read_version: None,
+            forbidden_file: None,
+        }
     }
 }
 

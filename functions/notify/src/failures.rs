@@ -61,7 +61,7 @@ impl Failures {
     }
 
     /// Why a message must wait, if the receiver counts as down. Only first tries can stop a first try. So events that the receiver
-    /// always refuses do not delay new ones. Only slow ones can stop it twice, so a good event does not wait behind a hundred bad ones.
+    /// always refuses do not delay new ones. Only slow ones can stop it twice, so it does not wait behind a hundred quick refusals.
     pub fn reason_to_wait(&mut self, next: Try, now: Instant) -> Option<Undelivered> {
         self.in_a_row.take_if(|count| now >= count.since + COUNTED_FOR);
         let count = self.in_a_row.as_ref()?;

@@ -1,7 +1,7 @@
 //! Posts events to one address: messages to a chat, or signed events to a program.
 //!
 //! If the receiver does not accept an event, the event is sent again: by the receiver's queue, or by the outbox if `muster serve` posts
-//! the events itself. No event holds back another, and a receiver that is down gets only a few calls.
+//! the events itself. A receiver that is down gets only a few calls, and refused events take turns.
 
 mod approvals;
 mod call;

@@ -1,4 +1,5 @@
-//! Messages about work that waits for people: the review of a merge request, due reviews of accesses, and a pause after a fault with its end.
+//! Messages about work that waits for people: the review or the refused merge of a batch, due reviews of accesses, and a pause after a
+//! fault with its end.
 
 use model::forge_words::ForgeWords;
 use serde_json::Value;
@@ -12,7 +13,10 @@ const NAMES_MAX: usize = 10;
 
 /// Such an event has its own summary, so that no list hides it.
 pub fn is_task(event: &Value) -> bool {
-    matches!(field(event, "type"), "batch.review_needed" | "review.due" | "partition.paused" | "partition.resumed")
+    match field(event, "type") {
+        "batch.blocked" => field(event, "status") == "RUNNING",
+        kind => matches!(kind, "batch.review_needed" | "review.due" | "partition.paused" | "partition.resumed"),
+    }
 }
 
 /// What waits, and what to do.
@@ -36,6 +40,14 @@ pub fn lines(event: &Value, escape: Escape) -> Vec<String> {
             format!("Muster has paused the partition {} of {repository}: {}.", text("partition"), text("reason").trim_end_matches('.')),
             "No new batch starts until an operator resumes it. Begin with: muster status".to_owned(),
         ],
+        "batch.blocked" => {
+            let colon = if event["reason"].is_string() { ": " } else { "" };
+            let what = format!("batch {} of the partition {}", text("batch_id"), text("partition"));
+            vec![
+                format!("The forge refuses to merge {what}{colon}{}.", text("reason").trim_end_matches('.')),
+                "Remove the cause. Muster tries again each minute, and continues by itself.".to_owned(),
+            ]
+        }
         "review.due" => {
             let count = &event["count"];
             let (accesses, are) = if *count == 1 { ("access", "is") } else { ("accesses", "are") };
@@ -65,4 +77,20 @@ fn names(list: &Value, escape: Escape) -> Option<String> {
     let first: Vec<String> = all.iter().take(NAMES_MAX).filter_map(Value::as_str).map(|name| plain(name, escape, NAME_BYTES_MAX)).collect();
     let more = if all.len() > NAMES_MAX { format!(", and {} more", all.len() - NAMES_MAX) } else { String::new() };
     Some(first.join(", ") + &more)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::{Escape, is_task, lines};
+
+    #[test]
+    fn a_refused_merge_names_its_cause_and_asks_for_no_review() {
+        let event =
+            |status| json!({ "type": "batch.blocked", "status": status, "batch_id": "7", "partition": "apps", "reason": "No style" });
+        let escape = Escape { in_text: |c, text| text.push(c), in_code: |c, text| text.push(c), code_mark: "" };
+        assert!(is_task(&event("RUNNING")) && !is_task(&event("BLOCKED")));
+        assert_eq!(lines(&event("RUNNING"), escape)[0], "The forge refuses to merge batch 7 of the partition apps: No style.");
+    }
 }

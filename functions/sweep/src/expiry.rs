@@ -101,6 +101,7 @@ async fn admit_if_unchanged(relay: &Relay, access: &ExpiredAccess, key: String, 
         is_operator: true,
         caller: None,
         read_version: Some(access.version),
+        forbidden_file: None,
     };
     admit_one(&relay.store, member, Terms::STRICT_TARGETS).await
 }

@@ -79,6 +79,7 @@ async fn grant_again(relay: &Relay, due: &DueReturn, earlier: Earlier) -> Result
         is_operator: true,
         caller: None,
         read_version: due.version,
+        forbidden_file: None,
     };
     admit_one(&relay.store, member, Terms::STRICT_TARGETS).await
 }

@@ -57,6 +57,7 @@ pub async fn bring_back(
             is_operator: true,
             caller: None,
             read_version: Some(new.version),
+            forbidden_file: None,
         };
         let answer = admit_or_rehearse(store, &[member], Terms::STRICT_TARGETS, command.dry_run).await.pop();
         kept.push(KeptEnd {

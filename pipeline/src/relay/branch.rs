@@ -4,11 +4,11 @@ use model::decide::settle::settlement::OnTarget;
 use model::state::BatchStatus;
 use shared::read::settle::batch::Batch;
 
-use super::{Effected, Performed, Relay, project_of};
+use super::{EffectError, Effected, Performed, Relay, project_of};
 use crate::branch::late_merges;
 use crate::forge::trailer::carries;
-use crate::forge::{ForgeError, ForgeResult, ProjectRef};
-use crate::settlement::{Asker, pause};
+use crate::forge::{ForgeError, ProjectRef};
+use crate::settlement::{Asker, is_as_rendered, pause};
 
 impl Relay {
     pub(super) async fn delete_branch(&self, batch: Batch) -> Effected {
@@ -33,22 +33,25 @@ impl Relay {
     }
 
     /// Whether nobody's work is lost with this head.
-    async fn is_known_head(&self, batch: &Batch, project: &ProjectRef, head: &str) -> ForgeResult<bool> {
+    async fn is_known_head(&self, batch: &Batch, project: &ProjectRef, head: &str) -> Result<bool, EffectError> {
         if batch.head_sha.as_deref() == Some(head) || self.forge.is_on_target(project, head).await? {
             return Ok(true);
         }
 
         // A runner can make the commit without storing its id, or make it a second time.
         let commits = self.forge.ancestors(project, head).await?;
-        if !commits.iter().any(|commit| commit.id == head && carries(&commit.message, &batch.token.hex())) {
+        let Some(commit) = commits.iter().find(|commit| commit.id == head && carries(&commit.message, &batch.token.hex())) else {
             return Ok(false);
-        }
+        };
 
-        // A commit that a person has amended also has the trailer.
-        let Some(stored) = &batch.head_sha else { return Ok(true) };
-        match self.forge.changed_files(project, stored, head).await {
-            Err(ForgeError::NotFound { .. }) => Ok(false),
-            files => Ok(files?.is_empty()),
+        // A commit that a person has amended also has the trailer, so the content decides.
+        let is_same = match &batch.head_sha {
+            Some(stored) => self.forge.changed_files(project, stored, head).await.map(|files| files.is_empty()).map_err(EffectError::from),
+            None => Box::pin(is_as_rendered(self, batch, commit)).await,
+        };
+        match is_same {
+            Err(EffectError::Forge(ForgeError::NotFound { .. })) => Ok(false),
+            is_same => is_same,
         }
     }
 }

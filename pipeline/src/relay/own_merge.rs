@@ -7,6 +7,7 @@ use shared::StoreError;
 use shared::read::settle::batch::Batch;
 use shared::transactions::deliveries::{LeaseToken, clip};
 use shared::transactions::settle::block::Block;
+use shared::transactions::settle::note_look::{Found, NoteLook};
 use shared::transactions::settle::note_merge_attempt::{Attempt, NoteMergeAttempt, NoteMergeAttemptOutcome};
 use shared::transactions::settle::note_progress::NoteProgress;
 
@@ -50,8 +51,8 @@ impl Relay {
         if answer != Ok(MergeAnswer::Merged) {
             let _ = self.store.run(&NoteMergeAttempt { attempt: Attempt::Refused, ..begins }).await?;
         }
-        if let Err(refusal @ ForgeError::Refused { .. }) = &answer {
-            return self.wait_after_refusal(batch, refusal.to_string()).await;
+        if let Err(ForgeError::Refused { detail }) = answer {
+            return self.wait_after_refusal(batch, detail).await;
         }
         match answer? {
             MergeAnswer::Merged | MergeAnswer::Queued => {}
@@ -76,13 +77,15 @@ impl Relay {
         Ok(Performed::Done)
     }
 
-    /// A newer forge can have rules that Muster does not know. Only the next call shows that people have met such a rule. So the batch
-    /// waits for them, and the effect stays, with the forge's words as its error.
+    /// A newer forge can have rules that Muster does not know. Only the next call shows that the cause has gone. So the effect stays,
+    /// and the batch waits without a time limit, with the forge's words as its note.
     async fn wait_after_refusal(&self, batch: &Batch, why: String) -> Effected {
-        if batch.step == BatchStep::WaitsForPeople && batch.step_age_s >= REFUSAL_IS_LASTING_S {
+        if batch.step == BatchStep::MergeRefused && batch.step_age_s >= REFUSAL_IS_LASTING_S {
             tracing::error!(event = "alarm", alarm = "forge_refused", batch = %batch.id, why);
         }
-        let _ = self.store.run(&NoteProgress { batch: batch.id, step: BatchStep::WaitsForPeople }).await?;
+        // The note comes first, because the event of the step contains it.
+        let _ = self.store.run(&NoteLook { batch: batch.id, found: Found::Note(Some(clip(&why))) }).await?;
+        let _ = self.store.run(&NoteProgress { batch: batch.id, step: BatchStep::MergeRefused }).await?;
         Ok(Performed::Later { delay_s: None, why })
     }
 

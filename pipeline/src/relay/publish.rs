@@ -65,7 +65,7 @@ pub(super) async fn publish(
             members.push(("repository", json!(repositories.get(&event.partition))));
         }
         let batch = event.batch.and_then(|id| batches.get(&id));
-        if kind == "batch.review_needed" {
+        if matches!(kind, "batch.review_needed" | "batch.blocked") && event.payload["status"] == "RUNNING" {
             members.push(("reason", json!(batch.and_then(|batch| batch.wait_note.as_ref()))));
         }
         body(event, request, batch, members)

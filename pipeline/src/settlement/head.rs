@@ -20,7 +20,7 @@ use super::Step;
 use super::look::{Observed, report};
 use crate::contents::base;
 use crate::difference::{self, Differing};
-use crate::forge::{At, ForgeResult, Kind, MrFacts, PathQuery, Update};
+use crate::forge::{At, Commit, ForgeResult, Kind, MrFacts, PathQuery, Update};
 use crate::relay::{EffectError, Relay, project_of};
 
 /// After this time in the step `UpdatingBranch`, the update has failed.
@@ -86,6 +86,26 @@ pub(super) async fn compare(relay: &Relay, batch: &Batch, head_sha: &str) -> Res
     let advice = if wrong.iter().all(|path| is_rendered(path)) { FORMATTER_ADVICE } else { "" };
     let said = (head == Head::OtherEdits).then(|| named(head_sha, &wrong) + advice);
     Ok(Compared { head, start_sha: Some(start_sha), said })
+}
+
+/// Whether this commit adds exactly the files of the batch to the target branch. The batch may have ended.
+pub(crate) async fn is_as_rendered(relay: &Relay, batch: &Batch, commit: &Commit) -> Result<bool, EffectError> {
+    let (Some(start_sha), [parent]) = (&batch.start_sha, &commit.parents[..]) else { return Ok(false) };
+    let project = project_of(batch);
+    // Gitea makes the commit on the newest head of the target branch.
+    if parent != start_sha && !relay.forge.is_on_target(&project, parent).await? {
+        return Ok(false);
+    }
+
+    let start = project.at(&*relay.forge, start_sha);
+    let places = batch.layout.places();
+    let mut members = batch::kept_contents(&relay.store, batch.id).await?;
+    Box::pin(crate::rollback::prepare_again(relay, &batch.partition, &project, &mut members)).await?;
+    let files = base(start, &places, &members).await?;
+    let written = render_with_places(&places, &members, &files, &[String::new()], &batch.secrets).files;
+
+    let differing = difference::between(At { commit: parent, ..start }, At { commit: &commit.id, ..start }).await?;
+    Ok(differing.len() == written.len() && written.iter().all(|file| has_file(&differing, file)))
 }
 
 /// The files of the branch that have a hold. A bot must not change them, also if they are below a generated path.

@@ -164,7 +164,16 @@ pub(super) async fn revoke_again(store: &Store, batch: &Batch) -> Result<(), Sto
 fn by_muster(key: String, request: Request, read_version: Option<u64>) -> Result<Member, StoreError> {
     let principal = Principal::muster();
     let key = RequestKey::parse(key)?;
-    Ok(Member { principal, key, operation: OperationId::new(), request, is_operator: true, caller: None, read_version })
+    Ok(Member {
+        principal,
+        key,
+        operation: OperationId::new(),
+        request,
+        is_operator: true,
+        caller: None,
+        read_version,
+        forbidden_file: None,
+    })
 }
 
 /// Returns the outcomes that the database has answered.

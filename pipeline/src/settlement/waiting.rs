@@ -29,16 +29,16 @@ pub(super) async fn wait(
     if let Some(facts) = &observed.facts
         && batch.may_proceed()
     {
-        // The note comes first, because the event of a new step contains it.
+        let step = step.unwrap_or_else(|| step_of(batch, facts, relay.forge.has_auto_merge()));
+        // The note comes first, because the event of a new step contains it. Only the relay knows the note of a refusal.
         let note = facts.people_note().or_else(|| facts.pipeline_note.clone()).as_deref().map(clip);
-        if note != batch.wait_note {
+        if note != batch.wait_note && step != BatchStep::MergeRefused {
             // An operator can end the batch while the forge does not answer, and a person can delete the merge request.
             if facts.mergeability.is_objection() || !batch.objectors.is_empty() {
                 objections::store(relay, batch, facts).await?;
             }
             let _ = relay.store.run(&NoteLook { batch: batch.id, found: Found::Note(note) }).await?;
         }
-        let step = step.unwrap_or_else(|| step_of(batch, facts, relay.forge.has_auto_merge()));
         // The event of such a step links to the merge request, so the relay must have recorded that first.
         let is_early = step.waits_for_people() && batch.mr_iid.is_none();
         let is_new =
@@ -111,9 +111,11 @@ fn step_of(batch: &Batch, facts: &MrFacts, has_auto_merge: bool) -> BatchStep {
         _ if facts.mergeability.awaited().is_some() => BatchStep::WaitsForPeople,
         // Only the answer to the next merge call shows whether some rules are met.
         (_, PipelineState::Passed)
-            if !has_auto_merge && batch.step == BatchStep::WaitsForPeople && facts.mergeability == Mergeability::Ready =>
+            if !has_auto_merge
+                && matches!(batch.step, BatchStep::WaitsForPeople | BatchStep::MergeRefused)
+                && facts.mergeability == Mergeability::Ready =>
         {
-            BatchStep::WaitsForPeople
+            batch.step.clone()
         }
         (_, PipelineState::Absent) => BatchStep::PipelineAbsent,
         (_, PipelineState::Underway) => BatchStep::PipelineUnderway,

@@ -64,6 +64,9 @@ pub struct Member {
     /// The version of the access from which the sender has decided on this request. With another version, the outcome is `AccessChanged`.
     /// `None`: the request is meant for any state of the access.
     pub read_version: Option<u64>,
+    /// A file that the change depends on, and that its caller may not read. The transaction refuses the member, so that its key follows
+    /// the same rule as that of each other refusal.
+    pub forbidden_file: Option<Arc<str>>,
 }
 
 #[derive(Debug, Clone)]

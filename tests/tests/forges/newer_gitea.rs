@@ -143,7 +143,8 @@ async fn a_batch_merges_by_itself_when_the_cause_of_a_refusal_has_gone() {
         site.grant("ann").await;
         let batch = site.opened().await;
         site.check().await;
-        site.settle_until(&batch, "the wait for people", |now| now.step == BatchStep::WaitsForPeople).await;
+        let step = if is_known { BatchStep::WaitsForPeople } else { BatchStep::MergeRefused };
+        site.settle_until(&batch, "the refusal", |now| now.step == step).await;
 
         site.world.sql("UPDATE outbox SET attempts = 20 WHERE kind = 'arm_merge'", ()).await;
         site.world.sql("UPDATE merge_batch SET runs_since = runs_since - INTERVAL 1 DAY", ()).await;
@@ -151,6 +152,8 @@ async fn a_batch_merges_by_itself_when_the_cause_of_a_refusal_has_gone() {
         assert!(site.batch(batch.id).await.may_proceed(), "{refusal}");
         let why = site.order("why", json!({ "batch_id": batch.id })).await;
         assert_eq!(why.to_string().contains(refusal), !is_known, "{why}");
+        assert_eq!(why.to_string().contains("waits for people"), is_known, "{why}");
+        assert_eq!(site.batch(batch.id).await.wait_note.as_deref() == Some(refusal), !is_known);
 
         proxy.rules().refusal = None;
         until("the merge", async || {

@@ -102,15 +102,13 @@ async fn admit_part(
         });
     }
 
-    let requests: Vec<&request::Request> = members.iter().map(|(_, member)| &member.request).collect();
-    let refusals = Box::pin(read_files::refusals(state, caller, &requests)).await;
-    for ((at, _), refusal) in members.iter().zip(refusals) {
-        answers[*at] = refusal.map(Err);
-    }
-    members.retain(|(at, _)| answers[*at].is_none());
-
-    let (positions, members): (Vec<usize>, Vec<Member>) = members.into_iter().unzip();
-    let mut outcomes = admit_within(state, until, &members, state.admissions.terms(), dry_run).await;
+    let (positions, mut members): (Vec<usize>, Vec<Member>) = members.into_iter().unzip();
+    let marked = Box::pin(read_files::mark(state, caller, &mut members)).await;
+    let mut outcomes = match marked {
+        Ok(()) => admit_within(state, until, &members, state.admissions.terms(), dry_run).await,
+        // No item may succeed, because it could not overtake the unchecked ones.
+        Err(problem) => vec![Err(problem); members.len()],
+    };
     repeat_after_read(state, until, &members, dry_run, &mut outcomes).await;
     if !dry_run {
         for outcome in outcomes.iter().flatten().flatten() {

@@ -43,16 +43,15 @@ pub(crate) async fn admit(state: &AdmitState, caller: &Caller, request: &Request
         (Ok(key), Ok(request)) => (key, request),
         (key, request) => return Err(problems::invalid(key.err().into_iter().chain(request.err().into_iter().flatten()).collect())),
     };
-    if let Some(problem) = Box::pin(read_files::refusals(state, caller, &[&request])).await.pop().flatten() {
-        return Err(problem);
-    }
 
     let action = request.action;
     let notice = notice(&request);
     let subject = request.subject.clone();
     let target = request.target.clone();
     let warnings = request.warnings.clone();
-    let outcome = redact::holder(state, caller, decide(state, caller.member(key, request)).await?).await?;
+    let mut member = caller.member(key, request);
+    Box::pin(read_files::mark(state, caller, std::slice::from_mut(&mut member))).await?;
+    let outcome = redact::holder(state, caller, decide(state, member).await?).await?;
     note(&outcome, api_request.as_deref());
     state.start_round(&outcome).await;
     let mut answer = answer_for(outcome, action, notice);

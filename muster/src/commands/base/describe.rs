@@ -186,6 +186,7 @@ pub fn step(step: &BatchStep, forge: ForgeWords) -> String {
         BatchStep::Unblocked => "an operator has unblocked it",
         BatchStep::Merging => &format!("Muster waits for the result of a merge on {}", forge.name),
         BatchStep::HeldByForge => "its checks have passed, but the forge does not allow the merge",
+        BatchStep::MergeRefused => "the forge refuses its merge, and Muster tries again",
         BatchStep::ConflictSuspected => "it may conflict with the target branch",
         BatchStep::Merged => "it is merged",
         BatchStep::Closed => &format!("its {} is closed", forge.merge_request),

@@ -225,6 +225,42 @@ async fn a_hundred_refused_events_delay_a_good_one_by_one_sweep() {
 }
 
 #[tokio::test]
+async fn three_events_that_time_out_delay_a_good_one_by_one_sweep() {
+    for position in [0, 4, 8, 12] {
+        let program = Program::failing("bad", Fault::Slow(16));
+        let mut ids = many("bad", 12);
+        ids.insert(position, "good".to_owned());
+        let outbox = Outbox::with(&program, &ids).await;
+
+        for _ in 0..=12 / 3 {
+            outbox.sweep().await;
+        }
+
+        assert_eq!(program.accepted(), ["good"], "at {position}");
+    }
+}
+
+#[tokio::test]
+async fn an_event_that_has_failed_takes_turns_with_two_others_in_a_sweep() {
+    for (fault, sweeps) in [(Fault::Status(502), 12 / 2 + 1), (Fault::Status(400), 1)] {
+        let program = Program::failing("bad", fault);
+        program.fail("good", Fault::Status(502));
+        let mut ids = many("bad", 12);
+        ids.push("good".to_owned());
+        let outbox = Outbox::with(&program, &ids).await;
+        outbox.sweep().await;
+        outbox.sweep().await;
+
+        program.repair("good");
+        for _ in 0..sweeps {
+            outbox.sweep().await;
+        }
+
+        assert_eq!(program.accepted(), ["good"], "{fault:?}");
+    }
+}
+
+#[tokio::test]
 async fn a_receiver_that_fails_quickly_gets_each_event_once_and_then_three_in_a_sweep() {
     for fault in QUICK_FAULTS {
         let program = Program::failing("", fault);

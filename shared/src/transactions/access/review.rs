@@ -203,6 +203,7 @@ impl Review {
                 is_operator: true,
                 caller: None,
                 read_version: Some(seen.version),
+                forbidden_file: None,
             });
         }
         reviewed_revokes(tx, &members, self.terms).await

@@ -181,6 +181,7 @@ mod tests {
             is_operator: false,
             caller: None,
             read_version: None,
+            forbidden_file: None,
             request: Request { bytes, ..Request::parse(body).unwrap() },
         };
         let lengths =

@@ -206,6 +206,7 @@ impl SendAgain {
             is_operator: true,
             caller: None,
             read_version: None,
+            forbidden_file: None,
         })
     }
 }

@@ -22,6 +22,10 @@ pub(super) enum Clearing {
 /// It comes before all other checks, so that a refused caller learns nothing about the access.
 pub(super) fn clear(member: &Member, state: &StoredState, now: Moment) -> Result<Clearing, AdmitOutcome> {
     super::lockouts::check(member, state)?;
+    if let Some(path) = member.forbidden_file.as_deref() {
+        return Err(AdmitOutcome::NotAllowed { reason: format!("the change depends on a value of {path}, which you may not read") });
+    }
+
     let request = &member.request;
     let Some(identity) = &member.caller else {
         return Ok(Clearing::Enters(Cleared { requester: request.ordered_by.clone(), clearance: None }));

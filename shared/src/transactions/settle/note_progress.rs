@@ -1,5 +1,5 @@
 //! Stores a new step or pipeline status. `progress_at` changes only with a new value.
-//! The first step in which the batch waits for people also publishes `batch.review_needed`.
+//! The first step in which the batch waits for people also publishes `batch.review_needed`, and the first refused merge `batch.blocked`.
 //!
 //! Guard: the batch is RUNNING and its step differs. Refusal: `Unchanged`. Locks: batch, outbox.
 
@@ -42,10 +42,15 @@ impl Guarded for NoteProgress {
         if tx.write(NOTE_NEW_STEP, (self.step.name(), self.batch, self.step.name())).await? == 0 {
             return refuse(NoteProgressOutcome::Unchanged);
         }
-        if self.step.waits_for_people()
+        let name = match self.step {
+            BatchStep::MergeRefused => Some("batch.blocked"),
+            _ if self.step.waits_for_people() => Some("batch.review_needed"),
+            _ => None,
+        };
+        if let Some(name) = name
             && let Some((partition, token, version)) = tx.first::<(PartitionKey, ClaimToken, u64)>(READ_WRITTEN, (self.batch,)).await?
         {
-            let event = Effect::publish_review_needed(&CausingBatch { id: self.batch, partition, token, version });
+            let event = Effect::publish_wait(name, &CausingBatch { id: self.batch, partition, token, version });
             // The batch is locked, so no other transaction adds this event meanwhile.
             if !tx.has_emitted(&event).await? {
                 tx.emit(&[event]).await?;

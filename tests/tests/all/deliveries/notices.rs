@@ -51,6 +51,22 @@ async fn a_batch_asks_for_its_review_once() {
 }
 
 #[tokio::test]
+async fn a_refused_merge_is_told_once_with_its_cause_and_not_as_a_review() {
+    let journey = Journey::new().await;
+    let world = &journey.world;
+    world.admitted(grant("ann", "db")).await;
+    let batch = world.claimed("first").await;
+    world.sql("UPDATE merge_batch SET wait_note = 'No merge style'", ()).await;
+
+    for step in [BatchStep::MergeRefused, BatchStep::PipelinePassed, BatchStep::MergeRefused] {
+        let _ = world.run(&NoteProgress { batch, step }).await;
+    }
+
+    assert_eq!(told(&journey, "batch.blocked", &["status", "reason"]).await, json!([["RUNNING", "No merge style"]]));
+    assert_eq!(told(&journey, "batch.review_needed", &["status"]).await, json!([]));
+}
+
+#[tokio::test]
 async fn due_reviews_share_one_event_which_names_a_target_once_a_week() {
     let journey = Journey::new().await;
     push(&journey, &[(FILE, RULES)]).await;

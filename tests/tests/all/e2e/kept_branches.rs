@@ -10,12 +10,16 @@ enum Later {
     Nothing,
     Commit,
     Amendment,
+    /// A runner makes the commit a second time.
+    SameCommit,
     MergedCommit,
 }
 
 #[tokio::test]
 async fn a_branch_stays_only_if_it_has_unmerged_work_of_a_person() {
-    for later in [Later::Nothing, Later::Commit, Later::Amendment, Later::MergedCommit] {
+    let with_head = [Later::Nothing, Later::Commit, Later::Amendment, Later::SameCommit, Later::MergedCommit].map(|later| (later, true));
+    let without_head = [Later::Amendment, Later::SameCommit].map(|later| (later, false));
+    for (later, is_head_stored) in with_head.into_iter().chain(without_head) {
         let journey = Journey::new().await;
         let Journey { world, forge, .. } = &journey;
         let git = |arguments: &[&str]| forge.git(arguments).expect("git works").trim().to_owned();
@@ -24,12 +28,26 @@ async fn a_branch_stays_only_if_it_has_unmerged_work_of_a_person() {
         journey.settle_until(batch, Progress::Succeeded).await;
         let branch = git(&["branch", "--list", "muster/*"]);
         let own_message = git(&["log", "-1", "--format=%B", &branch]);
+        let start = git(&["rev-parse", &format!("{branch}^")]);
+        let replace_commit = || {
+            let tree = format!("{branch}^{{tree}}");
+            let by_dora = ["-c", "user.name=dora", "-c", "user.email=dora@example.com"];
+            let commit = git(&[by_dora.as_slice(), &["commit-tree", &tree, "-p", &start, "-m", &own_message]].concat());
+            git(&["branch", "--force", &branch, &commit]);
+        };
+        if !is_head_stored {
+            world.sql("UPDATE merge_batch SET head_sha = NULL", ()).await;
+        }
 
         let files = [("notes.txt", Some("by hand\n"))];
         match later {
             Later::Nothing => {}
             Later::Commit => drop(forge.push_as("dora", &branch, &files, "Add notes").await.expect("a push")),
-            Later::Amendment => drop(forge.push_as("dora", &branch, &files, &own_message).await.expect("a push")),
+            Later::Amendment => {
+                forge.push_as("dora", &branch, &files, &own_message).await.expect("a push");
+                replace_commit();
+            }
+            Later::SameCommit => replace_commit(),
             Later::MergedCommit => {
                 forge.push_as("dora", "main", &files, "Add notes").await.expect("a push");
                 git(&["branch", "--force", &branch, "main"]);
@@ -43,6 +61,6 @@ async fn a_branch_stays_only_if_it_has_unmerged_work_of_a_person() {
         })
         .await;
         let stays = matches!(later, Later::Commit | Later::Amendment);
-        assert_eq!(git(&["branch", "--list", "muster/*"]) == branch, stays, "{later:?}");
+        assert_eq!(git(&["branch", "--list", "muster/*"]) == branch, stays, "{later:?}, stored: {is_head_stored}");
     }
 }

@@ -211,6 +211,26 @@ async fn a_repeated_call_does_not_undo_its_own_later_change() {
 }
 
 #[tokio::test]
+async fn an_item_that_needs_a_forbidden_file_is_overtaken_too() {
+    let world = World::new().await;
+    let api = Api::of(&world);
+    let depending = |key, place| {
+        let mut item = setting(key, place, "2", false);
+        item["change"]["expects"] = json!([{ "path": "other/base.yaml", "at": ["tag"], "set": "1" }]);
+        item
+    };
+    let call = json!({ "requests": [depending("a", "tag"), depending("b", "replicas"), setting("c", "tag", "3", false)] });
+    let first = post(&api, &call).await;
+    assert_eq!(statuses(&first), [403, 403, 201], "{first:?}");
+
+    world.sql(r#"UPDATE merge_partition SET allowed_prefixes = '["access/", "other/"]'"#, ()).await;
+
+    let again = post(&api, &call).await;
+    assert_eq!(statuses(&again), [403, 201, 200], "{again:?}");
+    assert_eq!(again.body["results"][0]["problem"]["duplicate"], true);
+}
+
+#[tokio::test]
 async fn a_withdrawal_says_whether_it_ends_a_hold() {
     let world = World::new().await;
     let api = Api::of(&world);

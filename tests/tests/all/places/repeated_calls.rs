@@ -278,3 +278,68 @@ async fn a_grant_is_already_so_only_if_the_branch_has_its_entry() {
         assert_eq!(role_in(&file(&journey, CORE), "ann"), Some("reader"));
     }
 }
+
+/// Sends a request for ann, reads the branch if the call asks for that, and lands the request. Returns its status, or the conflict.
+async fn answered(journey: &Journey, key: &str, mut body: Value) -> String {
+    let (runner, mut asked) = tokio::sync::mpsc::channel(8);
+    let mut api = Api::of(&journey.world);
+    api.state.rounds = Some(Arc::new(Rounds::within(runner)));
+    api.state.admissions = Admissions::new(api.state.store.clone(), Terms { doubts_stored_names: true, ..Terms::default() }, None);
+    body["subject_id"] = json!("ann");
+    body["target_key"] = json!("db");
+
+    let reading = async {
+        while asked.recv().await.is_some() {
+            follow_all(&journey.relay).await;
+        }
+    };
+    // The end of the API closes the channel.
+    let sending = async move { api.post(ALICE, key, &body).await };
+    let (answer, ()) = tokio::join!(sending, reading);
+    if answer.status != 201 {
+        return answer.body["conflict"].as_str().map_or_else(|| format!("{answer:?}"), str::to_owned);
+    }
+    finish(journey).await;
+    journey
+        .world
+        .scalar(
+            "SELECT IF(status = 3, 'MERGED', CONCAT(code, message)) FROM operation WHERE operation_id = ?",
+            (answer.text("operation_id"),),
+        )
+        .await
+}
+
+#[tokio::test]
+async fn a_repeated_grant_returns_after_a_revert_also_outside_the_places() {
+    const LIST: &str = "access/list.yaml";
+    const BEFORE: &str = "members: [ben]\nann: guest\n";
+    const OWN: &str = "access/db/ann.json";
+    let file_at = |path: &str| json!({ "files": [{ "path": path, "content": "{}", "base": "absent" }] });
+    for (change, path, unreverted) in [
+        (Value::Null, OWN, "already_so"),
+        (file_at(OWN), OWN, "already_so"),
+        (file_at("access/ann.txt"), "access/ann.txt", "MERGED"),
+        (json!({ "edits": [{ "path": LIST, "at": ["members"], "add": "ann" }] }), LIST, "MERGED"),
+        (json!({ "edits": [{ "path": LIST, "at": ["ann"], "set": "admin" }] }), LIST, "MERGED"),
+        (json!({ "edits": [{ "path": LIST, "at": ["ann"], "set": "admin", "was": "guest" }] }), LIST, "MERGED"),
+    ] {
+        let journey = Journey::new().await;
+        push(&journey, &[(LIST, BEFORE)]).await;
+        let before = journey.file_on_main(path);
+        let grant = if change.is_null() { json!({ "action": "grant" }) } else { json!({ "action": "grant", "change": change }) };
+        assert_eq!(answered(&journey, "first", grant.clone()).await, "MERGED", "{grant}");
+        let granted = journey.file_on_main(path);
+        assert_ne!(granted, before, "{grant}");
+
+        journey.forge.push_as("dora", "main", &[(path, (path == LIST).then_some(BEFORE))], "Revert").await.expect("a push");
+        assert_eq!(answered(&journey, "second", grant.clone()).await, "MERGED", "{grant}");
+        assert_eq!(journey.file_on_main(path), granted, "{grant}");
+
+        let merge_requests = journey.forge.merge_requests().len();
+        assert_eq!(answered(&journey, "third", grant.clone()).await, unreverted, "{grant}");
+        assert_eq!(journey.forge.merge_requests().len(), merge_requests, "{grant}");
+
+        assert_eq!(answered(&journey, "last", json!({ "action": "revoke" })).await, "MERGED", "{grant}");
+        assert_eq!(journey.file_on_main(path), before, "{grant}");
+    }
+}

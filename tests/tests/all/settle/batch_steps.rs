@@ -13,6 +13,7 @@ enum Awaited {
     Nobody,
     People,
     Target,
+    Forge,
 }
 
 /// Databases and clients have these names, so none may change.
@@ -50,6 +51,7 @@ fn released_and_unknown_steps() -> Vec<(&'static str, BatchStep, Awaited)> {
         ("waits_for_approval_after_3_or_more", BatchStep::WaitsForApprovalAfter3OrMore, Awaited::People),
         ("waits_for_people", BatchStep::WaitsForPeople, Awaited::People),
         ("waits_for_target", BatchStep::WaitsForTarget, Awaited::Target),
+        ("merge_refused", BatchStep::MergeRefused, Awaited::Forge),
         ("waits_for_something_new", BatchStep::Other("waits_for_something_new".to_owned()), Awaited::Nobody),
     ]
 }

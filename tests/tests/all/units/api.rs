@@ -69,6 +69,7 @@ fn a_requester_sees_why_and_how_long_a_request_waits() {
         (with("armed", json!({ "age_s": 400 })), true, "pipeline", "its batch 7", None),
         (Situation { paused: paused.paused.clone(), ..batch("armed") }, true, "pipeline", "its batch 7", Some(200)),
         (batch("waits_for_target"), false, "target_red", "batch 7 must end first. It waits", None),
+        (batch("merge_refused"), true, "forge_away", "the forge refuses its merge", None),
         (batch("waits_for_approval"), true, "people", "approval", None),
         (with("armed", json!({ "status": "BLOCKED" })), true, "operator", "until an operator has checked it", None),
         (with("failing", json!({ "fail_code": "aborted" })), false, "failing_batch", "being withdrawn", None),

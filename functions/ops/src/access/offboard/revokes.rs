@@ -189,5 +189,6 @@ fn revoke(access: &Unended, command: &Command, removal: Removal) -> Result<Membe
         caller: None,
         // An offboard ends the access in any state.
         read_version: None,
+        forbidden_file: None,
     })
 }

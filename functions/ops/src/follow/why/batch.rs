@@ -110,6 +110,11 @@ pub(super) async fn active(relay: &Relay, situation: &Situation, batch: &ActiveB
             let next = format!("people do what the forge requires, and then {merger} merges it. Until then no time limit applies");
             held(name, json!("people"), since, format!("the {merge_request} of batch {id} waits for people: {url}"), next)
         }
+        Wait::Refusal => {
+            let words = details.wait_note.as_ref().map(|note| format!(": {note}")).unwrap_or_default();
+            let next = "a person removes the cause, and Muster merges it within a minute. Until then no time limit applies";
+            held(name, forge, since, format!("the forge refuses to merge the {merge_request} of batch {id}, {url}{words}"), next)
+        }
         // Only a request waits for a pause, a freeze or a round.
         Wait::Pipeline | Wait::Pause(_) | Wait::Freeze(_) | Wait::Reader(_) | Wait::Round => {
             let BatchDetails { no_progress_until, total_until, .. } = details;

@@ -1,5 +1,6 @@
 //! Checks a grant, and finds its change.
 
+use model::access_layout::AccessLayout;
 use model::decide::admit::wanted::base_on_own_files;
 use model::ids::Principal;
 use model::input_error::InputError;
@@ -72,13 +73,24 @@ fn by_layout(routed: &Routed<'_, '_>, Partition { layout, .. }: &Partition) -> R
 }
 
 /// Turns the wanted grant into one that replaces the access in force.
-fn replacing(routed: &Routed<'_, '_>, access: &Access, wanted: GrantChange, partition: &Partition) -> Result<GrantChange, AdmitOutcome> {
+fn replacing(
+    routed: &Routed<'_, '_>,
+    access: &Access,
+    mut wanted: GrantChange,
+    partition: &Partition,
+) -> Result<GrantChange, AdmitOutcome> {
     let request = &routed.member.request;
     let as_listed = if wanted.listed.is_some() { partition.layout.as_listed(&access.granted, request) } else { None };
     let granted = as_listed.as_ref().unwrap_or(&access.granted);
     let has_same_end = access.expires_at == request.expires_at;
     if is_same(granted, &wanted) && has_same_end {
-        return Err(routed.held());
+        if routed.member.caller.is_none() || is_seen_by_reader(&access.granted, request, &partition.layout) {
+            return Err(routed.held());
+        }
+        // Only a round can tell whether Git still has this grant. The caller's bases are those from before it.
+        for file in &mut wanted.writes.files {
+            file.base = None;
+        }
     }
     if routed.member.caller.is_some() && loses_return(request, access) && has_same_role(request, access, partition) {
         return Err(refused(vec![EARLIER_END.into()]));
@@ -93,6 +105,16 @@ fn replacing(routed: &Routed<'_, '_>, access: &Access, wanted: GrantChange, part
         grant.earlier = Some(Box::new(Earlier::of(granted, access.expires_at)));
     }
     Ok(grant)
+}
+
+/// Whether the reader of the branch notices that a person has taken this grant back. It follows only the entries of the layout.
+fn is_seen_by_reader(granted: &GrantChange, request: &Request, layout: &AccessLayout) -> bool {
+    let is_entry = match layout.listing {
+        Some(_) => granted.listed.is_some() || layout.as_listed(granted, request).is_some(),
+        None => granted.writes.files.len() == 1 && granted.writes.edits.is_empty(),
+    };
+    let places = layout.places();
+    is_entry && granted.paths().iter().all(|path| places.is_source(path, None))
 }
 
 /// Whether the request ends the access before the state that returns after its temporary role.

@@ -266,6 +266,7 @@ impl Decide {
                 is_operator: content.is_operator,
                 caller: None,
                 read_version: None,
+                forbidden_file: None,
             },
             proposal: &self.proposal,
             opened_at: proposal.created_at,
