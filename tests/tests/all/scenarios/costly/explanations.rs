@@ -15,7 +15,7 @@ use shared::transactions::settle::block::Block;
 use crate::http::{ALICE, Api};
 
 /// In the source, a code follows one of these texts, as a literal or as the name of a constant.
-const BEFORE_A_CODE: [&str; 14] = [
+const BEFORE_A_CODE: [&str; 13] = [
     "code: ",
     "code: Some(",
     "code = ",
@@ -23,8 +23,7 @@ const BEFORE_A_CODE: [&str; 14] = [
     "make_again(batch, ",
     "blame_content(batch, ",
     "blame_content(&batch, ",
-    "give_up_commit(batch, ",
-    "give_up_commit(&batch, ",
+    "without_blame(",
     "FailCause::Content, ",
     "FailCause::Infrastructure, ",
     "OperationStatus::Rejected, Some(",

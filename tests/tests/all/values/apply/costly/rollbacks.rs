@@ -3,7 +3,7 @@
 use local::gitlab::PipelineStatus::{Failed, Success};
 use model::request::Request;
 use muster_tests::journey::{Journey, stop_at};
-use muster_tests::rules::person;
+use muster_tests::rules::operator;
 use muster_tests::{request, set};
 use serde_json::{Value, json};
 
@@ -14,7 +14,7 @@ use crate::values::apply::{PAUSE_S, after, head, land, report, set_checks, state
 use crate::values::planning::next_round;
 
 async fn plan(journey: &Journey, query: &str) -> Value {
-    Api::of(&journey.world).call(&person("ann"), "GET", &format!("/values/rollback?{query}"), None).await.body
+    Api::of(&journey.world).call(&operator("ann"), "GET", &format!("/values/rollback?{query}"), None).await.body
 }
 
 fn new_values(values: &Value) -> Vec<&str> {

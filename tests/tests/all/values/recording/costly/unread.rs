@@ -362,6 +362,9 @@ async fn the_files_that_an_older_release_has_skipped_are_read_once() {
     set_all(&journey, 2, "v2").await;
     let head = journey.forge.git(&["rev-parse", "main"]).expect("a head");
     journey.world.sql("UPDATE branch_position SET head_sha = ?, skipped_at = CURRENT_TIMESTAMP(6)", (&head,)).await;
+    for statement in include_str!("../../../../../../migrations/V68__one_form_of_each_fact.sql").split_terminator(";\n") {
+        journey.world.sql(statement, ()).await;
+    }
 
     journey.sweep().await;
     assert_eq!(journey.world.count("value_change WHERE new_value LIKE '%v2%'").await, 2);
