@@ -36,7 +36,8 @@ pub struct MemberResult {
 /// `text` is the file, or `None` if it does not exist. Either all edits of a member are applied or none. A member with an edit that cannot
 /// be applied gets a refusal. The other members are still applied.
 pub fn apply(path: &str, text: Option<&str>, members: &[Vec<Edit>]) -> Applied {
-    let mut plan = Plan { path, text: text.map(str::to_owned), format: None, work: 0, outcomes: Vec::with_capacity(members.len()) };
+    let mut plan =
+        Plan { path, text: text.map(str::to_owned), format: None, unreadable: None, work: 0, outcomes: Vec::with_capacity(members.len()) };
     plan.members(members);
     Applied { text: plan.text, outcomes: plan.outcomes }
 }
@@ -61,6 +62,8 @@ struct Plan<'p> {
     text: Option<String>,
     /// The format in which the first member reads the file.
     format: Option<Format>,
+    /// Why this attempt cannot read the file. Otherwise each member would read it again.
+    unreadable: Option<Cause>,
     work: usize,
     outcomes: Vec<Result<MemberResult, Refusal>>,
 }
@@ -90,6 +93,7 @@ impl Plan<'_> {
     /// Reads the file once, applies all edits to its tree, and writes the text once.
     fn together(&mut self, members: &[Vec<Edit>]) -> Result<(), Cause> {
         let mut open: Option<Open> = None;
+        self.unreadable = None;
         for edits in members {
             let outcome = self.member(&mut open, edits);
             self.outcomes.push(outcome);
@@ -164,7 +168,10 @@ impl Plan<'_> {
             if self.work > MAX_WORK_BYTES {
                 return Err(Cause::TooMuchWork);
             }
-            let mut tree = syntax::read(format, text.unwrap_or_default())?;
+            if let Some(cause) = &self.unreadable {
+                return Err(cause.clone());
+            }
+            let mut tree = syntax::read(format, text.unwrap_or_default()).inspect_err(|cause| self.unreadable = Some(cause.clone()))?;
             if format == Format::Lines && self.path.to_ascii_lowercase().ends_with(".csv") {
                 tree.heading = lines::heading(&tree);
             }

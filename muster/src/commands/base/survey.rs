@@ -13,6 +13,7 @@ mod naming;
 mod notes;
 mod propose;
 pub mod services;
+mod sources;
 mod tables;
 mod words;
 
@@ -38,10 +39,13 @@ pub fn prefixes(places: &[Value]) -> Vec<String> {
     let prefix = |path: String| {
         path.find(['{', '*']).map_or(path.clone(), |at| path[..path[..at].rfind('/').map_or(0, |slash| slash + 1)].to_owned())
     };
-    let mut all = BTreeSet::new();
+    let mut all: BTreeSet<String> = BTreeSet::new();
     for Paths { path, leavers, record } in places.iter().filter_map(|place| Paths::deserialize(place).ok()) {
         all.extend(leavers.into_iter().chain(record).filter_map(|beside| beside.path).chain(path).map(prefix));
     }
-    let covers = |outer: &String, inner: &String| outer != inner && inner.starts_with(outer) && (outer.is_empty() || outer.ends_with('/'));
-    all.iter().filter(|inner| !all.iter().any(|outer| covers(outer, inner))).cloned().collect()
+    let is_covered = |inner: &str| {
+        let ends = inner.match_indices('/').map(|(slash, _)| slash + 1).chain([0]);
+        ends.filter(|end| *end < inner.len()).any(|end| all.contains(&inner[..end]))
+    };
+    all.iter().filter(|inner| !is_covered(inner)).cloned().collect()
 }

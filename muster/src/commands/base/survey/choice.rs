@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 use super::checkout::Checkout;
 use super::draft::Draft;
 use super::matches::{self, Example, Matches};
+use super::sources::Sources;
 use super::{evidence, notes, propose};
 use crate::client::failure::{Failure, Kind};
 use crate::screen::{Screen, plain};
@@ -105,12 +106,13 @@ impl Choice {
         let mut others = checkout.unlisted.clone();
         let mut has_required = true;
         let mut taken = BTreeSet::new();
+        let mut sources = Sources::new(&checkout);
         for place in propose::places(lists, evidence.leavers.clone()) {
             let name = format!("{} at {}", place.path, place.at);
             let requires = place.requires.is_some();
             let before = found.len();
             let is_possible = has_required || !requires;
-            match is_possible.then(|| matches::of(&checkout, &evidence, &mut taken, place)) {
+            match is_possible.then(|| matches::of(&mut sources, &evidence, &mut taken, place)) {
                 Some(Ok(matches)) => found.push(matches),
                 Some(Err(why)) => others.push(format!("{name}: {why}")),
                 None => others.push(format!("{name}: it requires a place that is left out")),

@@ -11,6 +11,7 @@ use super::checkout::Checkout;
 use super::draft::Draft;
 use super::evidence::Evidence;
 use super::notes;
+use super::sources::Sources;
 use super::words::most;
 
 const EXAMPLES: usize = 3;
@@ -48,8 +49,9 @@ pub struct Example {
 }
 
 /// `taken` has the entries of the earlier places, and gets those of this one. `Err`: why the place is left out.
-pub fn of(checkout: &Checkout, evidence: &Evidence, taken: &mut BTreeSet<String>, mut place: Draft) -> Result<Matches, String> {
-    let mut found = read(checkout, evidence, &place)?;
+pub fn of(sources: &mut Sources<'_>, evidence: &Evidence, taken: &mut BTreeSet<String>, mut place: Draft) -> Result<Matches, String> {
+    let checkout = sources.checkout;
+    let mut found = read(sources, evidence, &place)?;
     let is_wanted = |entry: &&Entry| evidence.files.contains(&entry.path) && !taken.contains(&location(entry));
     let wanted: BTreeSet<&String> = found.listed.iter().filter(is_wanted).map(|entry| &entry.access.target).collect();
     let unwanted = found.listed.iter().map(|entry| &entry.access.target).chain(&found.foreign).filter(|target| !wanted.contains(target));
@@ -66,7 +68,7 @@ pub fn of(checkout: &Checkout, evidence: &Evidence, taken: &mut BTreeSet<String>
         place.not_persons = Some(Vec::from_iter(names));
     }
     if !notes.is_empty() {
-        found = read(checkout, evidence, &place)?;
+        found = read(sources, evidence, &place)?;
     }
     match found.unreadable.first() {
         Some(why) if found.unreadable.len() * 2 > found.entries => return Err(format!("it cannot read its files: {why}")),
@@ -84,14 +86,14 @@ pub fn of(checkout: &Checkout, evidence: &Evidence, taken: &mut BTreeSet<String>
     Ok(found)
 }
 
-fn read(checkout: &Checkout, evidence: &Evidence, place: &Draft) -> Result<Matches, String> {
+fn read(sources: &mut Sources<'_>, evidence: &Evidence, place: &Draft) -> Result<Matches, String> {
+    let checkout = sources.checkout;
     // The place is read without the place that it requires.
     let alone = Draft { requires: None, ..place.clone() };
     let places = Places::parse(&json!([alone])).map_err(|problems| problems.join("; "))?;
     let mut found = Matches { place: place.clone(), ..Matches::default() };
     let mut entries = Vec::new();
-    let start = place.path.split(['{', '*']).next().unwrap_or_default();
-    for path in checkout.starting_with(start.trim_end_matches('/')).filter(|path| places.is_source(path, None)) {
+    for path in sources.of(place).into_iter().filter(|path| places.is_source(path, None)) {
         let Ok(text) = checkout.text(path).map_err(|why| found.unreadable.push(format!("{path}: {why}"))) else { continue };
         let reading = places.read(path, &text);
         // A part with a known person may hide an access. It stays in the place, so that a maintainer repairs it.

@@ -41,22 +41,47 @@ pub fn refused_grant(checkout: &Checkout, places: &Places, entries: &[Entry]) ->
     })
 }
 
+/// A place that others may require.
+struct Outer<'m> {
+    /// Its position among all places.
+    at: usize,
+    place: &'m Draft,
+    /// The folded person and target of each entry.
+    listed: BTreeSet<(String, String)>,
+}
+
 /// For each place, suggests `requires` if each of its persons is also in the target of a folder above the entry.
 pub fn requirements(all: &[Matches]) -> Vec<Option<String>> {
     let has_folders = |outer: &Matches| split(&outer.place.path).0.last().is_some_and(|folder| folder.starts_with('{'));
-    let outers = Vec::from_iter(all.iter().enumerate().filter(|(_, outer)| outer.place.requires.is_none() && has_folders(outer)));
-    all.iter().enumerate().map(|(at, inner)| requirement(inner, at, &outers)).collect()
+    let mut outers = Vec::new();
+    for (at, outer) in all.iter().enumerate().filter(|(_, outer)| outer.place.requires.is_none() && has_folders(outer)) {
+        let listed = outer.listed.iter().map(|entry| (folded(&entry.access.subject), folded(&entry.access.target))).collect();
+        outers.push(Outer { at, place: &outer.place, listed });
+    }
+
+    let mut by_person: BTreeMap<&str, Vec<&Outer<'_>>> = BTreeMap::new();
+    for outer in &outers {
+        for person in outer.listed.iter().map(|(person, _)| person.as_str()).collect::<BTreeSet<_>>() {
+            by_person.entry(person).or_default().push(outer);
+        }
+    }
+
+    // A required place has each of the persons, so the places of one person are enough.
+    let with_person = |entry: &Entry| by_person.get(folded(&entry.access.subject).as_str()).map_or(&[][..], Vec::as_slice);
+    let note =
+        |(at, inner): (usize, &Matches)| requirement(inner, at, inner.listed.iter().map(with_person).min_by_key(|outers| outers.len())?);
+    all.iter().enumerate().map(note).collect()
 }
 
-fn requirement(inner: &Matches, at: usize, outers: &[(usize, &Matches)]) -> Option<String> {
+fn requirement(inner: &Matches, at: usize, outers: &[&Outer<'_>]) -> Option<String> {
     if inner.place.requires.is_some() {
         return None;
     }
-    outers.iter().filter(|(other, _)| *other != at).find_map(|(other, outer)| {
+    outers.iter().filter(|outer| outer.at != at).find_map(|outer| {
         let members: Vec<String> = requiring(inner, outer)?.iter().map(|(name, value)| format!("`{name}: {value}`")).collect();
         Some(format!(
             "each person here is also in place {}. To let a grant add the person there, and a revoke there remove these entries, set {}",
-            other + 1,
+            outer.at + 1,
             members.join(", ")
         ))
     })
@@ -66,19 +91,18 @@ fn requirement(inner: &Matches, at: usize, outers: &[(usize, &Matches)]) -> Opti
 type Members = Vec<(&'static str, Value)>;
 
 /// The members with which `inner` requires `outer`. The path of `outer` is like `orgs/{target_key}/org.yaml`.
-fn requiring(inner: &Matches, outer: &Matches) -> Option<Members> {
+fn requiring(inner: &Matches, outer: &Outer<'_>) -> Option<Members> {
     let (outer_folders, ..) = split(&outer.place.path);
     let (capture, above) = outer_folders.split_last().filter(|(last, _)| last.starts_with('{'))?;
     let depth = above.len();
-    let required = |folder: &str| target_of(&outer.place).replace(capture, folder);
+    let required = |folder: &str| target_of(outer.place).replace(capture, folder);
 
     let (inner_folders, ..) = split(&inner.place.path);
     let folder = *inner_folders.strip_prefix(above)?.first()?;
 
-    let listed: BTreeSet<_> = outer.listed.iter().map(|entry| (folded(&entry.access.subject), folded(&entry.access.target))).collect();
     let is_listed = |entry: &Entry| {
         let folder = split(&entry.path).0.get(depth).copied();
-        folder.is_some_and(|folder| listed.contains(&(folded(&entry.access.subject), folded(&required(folder)))))
+        folder.is_some_and(|folder| outer.listed.contains(&(folded(&entry.access.subject), folded(&required(folder)))))
     };
     if !inner.listed.iter().all(is_listed) {
         return None;

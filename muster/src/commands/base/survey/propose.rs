@@ -26,7 +26,7 @@ enum Lists {
 }
 
 /// A place with `requires` follows the place that it requires.
-pub fn places(lists: Vec<List>, mut leavers: Vec<List>) -> Vec<Draft> {
+pub fn places(lists: Vec<List>, all_leavers: Vec<List>) -> Vec<Draft> {
     let mut taken = BTreeSet::new();
     let mut named = Vec::new();
     let mut all = Vec::new();
@@ -36,22 +36,32 @@ pub fn places(lists: Vec<List>, mut leavers: Vec<List>) -> Vec<Draft> {
         taken.extend(naming.targets.iter().cloned());
         named.push((relation(&family, &naming), family, naming));
     }
-    let with_roles: Vec<&Family> = named.iter().filter(|one| one.0 == Lists::Roles && keys(&one.1).len() > 1).map(|one| &one.1).collect();
+
+    let mut known_roles: BTreeMap<String, BTreeSet<&str>> = BTreeMap::new();
+    for (_, family, _) in named.iter().filter(|one| one.0 == Lists::Roles && keys(&one.1).len() > 1) {
+        known_roles.entry(steps(&family.lists[0])).or_default().extend(keys(family));
+    }
+    let mut leavers: BTreeMap<String, Vec<List>> = BTreeMap::new();
+    for list in all_leavers {
+        leavers.entry(steps(&list)).or_default().push(list);
+    }
+
     for (relation, family, naming) in &named {
         let mut names = naming.names.iter();
         let at: Vec<Value> = family.at.iter().map(|step| filled(step, &mut names)).collect();
         let at_key = |key: Option<String>| at.iter().cloned().chain(key.map(Value::from)).collect::<Value>();
-        // The place of the lists with these keys. Several keys become a capture.
+        // The place of the lists with these sorted keys. Several keys become a capture.
         let place = |capture: &str, keys: &[&str]| {
             let key =
                 if keys.len() > 1 { Some(format!("{{{capture}:{}}}", keys.join("|"))) } else { keys.first().map(|key| (*key).to_owned()) };
-            let lists: Vec<&List> = family.lists.iter().filter(|list| list.key.as_deref().is_none_or(|key| keys.contains(&key))).collect();
+            let lists: Vec<&List> =
+                family.lists.iter().filter(|list| list.key.as_deref().is_none_or(|key| keys.binary_search(&key).is_ok())).collect();
             place(naming, at_key(key), &lists)
         };
         let has_members = *relation == Lists::AmongMembers || naming.target.contains('{');
         let (members, others): (Vec<&str>, Vec<&str>) = keys(family).into_iter().partition(|key| has_members && *key == MEMBERS);
         let mut places = match relation {
-            Lists::Roles => vec![place("role", &Vec::from_iter(roles(family, &with_roles)))],
+            Lists::Roles => vec![place("role", &Vec::from_iter(roles(family, &known_roles)))],
             _ => Vec::from_iter(members.iter().map(|key| place("", &[*key]))),
         };
         if let Some((first, list)) = places.first_mut().and_then(|first| Some((first, leavers_of(family, &mut leavers)?))) {
@@ -76,6 +86,10 @@ pub fn places(lists: Vec<List>, mut leavers: Vec<List>) -> Vec<Draft> {
     all
 }
 
+fn steps(list: &List) -> String {
+    json!(list.at).to_string()
+}
+
 fn keys(family: &Family) -> BTreeSet<&str> {
     family.lists.iter().filter_map(|list| list.key.as_deref()).collect()
 }
@@ -85,13 +99,14 @@ fn has_role_in_entry(family: &Family) -> bool {
 }
 
 /// The names of a family's lists, and the roles that other families have below the same keys. Its files may get those lists later.
-fn roles<'f>(family: &'f Family, with_roles: &[&'f Family]) -> BTreeSet<&'f str> {
+fn roles<'f>(family: &'f Family, known_roles: &BTreeMap<String, BTreeSet<&'f str>>) -> BTreeSet<&'f str> {
     let own = keys(family);
-    let at = &family.lists[0].at;
+    let first = &family.lists[0];
     // Lists at the root of different files have no key in common.
-    let alike = with_roles.iter().filter(|other| !at.is_empty() && other.lists[0].at == *at);
-    let all: BTreeSet<&str> = alike.flat_map(|other| keys(other)).collect();
-    if !own.is_empty() && own.is_subset(&all) && !has_role_in_entry(family) { all } else { own }
+    match known_roles.get(&steps(first)).filter(|_| !first.at.is_empty()) {
+        Some(all) if !own.is_empty() && own.is_subset(all) && !has_role_in_entry(family) => all.clone(),
+        _ => own,
+    }
 }
 
 /// Compares the persons in the lists of each target. One entry in twenty may be a mistake.
@@ -100,26 +115,44 @@ fn relation(family: &Family, naming: &Naming) -> Lists {
     for (list, target) in family.lists.iter().zip(&naming.targets) {
         entries.entry(list.key.as_deref().unwrap_or_default()).or_default().extend(list.persons.iter().map(|name| (target, folded(name))));
     }
-    let shared = |a: &str, b: &str| entries[a].intersection(&entries[b]).count();
-    let overlaps = |a: &&str, keys: &[&str]| keys.iter().any(|b| a != b && shared(a, b) * 20 > entries[*a].len());
+    let mut keys_of_entry: BTreeMap<&(&String, String), Vec<&str>> = BTreeMap::new();
+    for (key, listed) in &entries {
+        for entry in listed {
+            keys_of_entry.entry(entry).or_default().push(*key);
+        }
+    }
+    let overlaps = |key: &str, ignored: Option<&str>| {
+        let mut shared: BTreeMap<&str, usize> = BTreeMap::new();
+        for other in entries[key].iter().flat_map(|entry| &keys_of_entry[entry]) {
+            *shared.entry(*other).or_default() += 1;
+        }
+        shared.into_iter().any(|(other, count)| other != key && Some(other) != ignored && count * 20 > entries[key].len())
+    };
+
     let all: Vec<&str> = entries.keys().copied().collect();
     let others: Vec<&str> = all.iter().copied().filter(|key| *key != MEMBERS).collect();
     let is_below_people = family.at.last().and_then(Value::as_str).is_some_and(words::is_people);
-    let is_among = |key: &&str| all.contains(&MEMBERS) && shared(key, MEMBERS) * 20 >= entries[*key].len() * 19 && !overlaps(key, &others);
+    let is_among = |key: &&str| {
+        let own = &entries[*key];
+        entries.get(MEMBERS).is_some_and(|members| own.intersection(members).count() * 20 >= own.len() * 19)
+            && !overlaps(key, Some(MEMBERS))
+    };
     match all.len() {
         1 => Lists::Roles,
         _ if has_role_in_entry(family) => Lists::Separate,
         _ if others.iter().all(is_among) && others.iter().any(|key| !entries[*key].is_empty()) => Lists::AmongMembers,
-        _ if all.iter().all(|key| (is_below_people || words::is_role(key)) && !overlaps(key, &all)) => Lists::Roles,
+        _ if all.iter().all(|key| (is_below_people || words::is_role(key)) && !overlaps(key, None)) => Lists::Roles,
         _ => Lists::Separate,
     }
 }
 
 /// The former members in the same files. Those in a file of their own belong to the largest single list beside it, if nobody is in both.
-fn leavers_of(family: &Family, all: &mut Vec<List>) -> Option<List> {
+fn leavers_of(family: &Family, by_steps: &mut BTreeMap<String, Vec<List>>) -> Option<List> {
     let first = family.lists.first().filter(|first| first.at == family.at)?;
-    let is_alike = |list: &List| list.at == first.at && list.format == first.format;
-    let own = all.iter().find(|list| is_alike(list) && family.lists.iter().any(|own| own.path == list.path));
+    let all = by_steps.get_mut(&steps(first))?;
+    let is_alike = |list: &List| list.format == first.format;
+    let paths: BTreeSet<&String> = family.lists.iter().map(|list| &list.path).collect();
+    let own = all.iter().find(|list| is_alike(list) && paths.contains(&list.path));
     if own.is_some() || family.lists.len() > 1 || !first.names.is_empty() {
         return own.cloned();
     }

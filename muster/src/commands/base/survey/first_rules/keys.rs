@@ -21,8 +21,9 @@ pub fn of_versions(root: &Path, checkout: &Checkout, deploys: &DeployPaths) -> V
     // `init` and `doctor` report a layout that is not valid.
     let layout = read_layout(root).ok().flatten();
 
+    let allows = deploys.matcher();
     let mut patterns = BTreeSet::new();
-    for path in checkout.paths.iter().filter(|path| deploys.has(path) && check_path(path).is_ok()) {
+    for path in checkout.paths.iter().filter(|path| allows(path) && check_path(path).is_ok()) {
         let Ok(text) = checkout.text(path) else { continue };
         let places = if is_chart_lock(path) { deployed::keys(path, &text) } else { deployed::keys_by_layout(path, &text, layout.as_ref()) };
         patterns.extend(places.iter().filter_map(|place| KeyPattern::of_version(&place.at)).map(|pattern| pattern.to_string()));
