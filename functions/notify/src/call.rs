@@ -21,8 +21,6 @@ pub enum Answer {
     Accepted,
     /// The receiver works, and refuses this message.
     Refused(String),
-    /// A program answers 500. It often has a defect that concerns only one event, but its database may also be down.
-    Defect(String),
     /// The receiver is down, or it fails only for this message. A gateway answers 502 in both cases.
     Failed(String),
     TooSlow(String),
@@ -78,7 +76,6 @@ fn meaning(config: &NotifyConfig, response: &Response) -> Answer {
     match status {
         StatusCode::REQUEST_TIMEOUT => Answer::Failed(error),
         _ if status.is_client_error() => Answer::Refused(error),
-        StatusCode::INTERNAL_SERVER_ERROR if config.is_for_program() => Answer::Defect(error),
         _ => Answer::Failed(error),
     }
 }

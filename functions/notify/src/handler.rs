@@ -1,7 +1,7 @@
 //! Posts events to one address: messages to a chat, or signed events to a program.
 //!
 //! If the receiver does not accept an event, the event is sent again: by the receiver's queue, or by the outbox if `muster serve` posts
-//! the events itself. A receiver that is down gets only a few calls, and refused events take turns.
+//! the events itself. `failures` limits the calls to a receiver that is down.
 
 mod approvals;
 mod call;
@@ -20,11 +20,12 @@ use std::time::{Duration, Instant};
 
 use adapters::config::{Form, NotifyConfig};
 use adapters::outbound::{Pass, Undelivered};
+use futures_util::future::join_all;
 use reqwest::Client;
 use serde_json::Value;
 
 use call::Answer;
-use failures::{Failures, Try};
+use failures::{Delay, Failures};
 pub use lambda::handle;
 use message::Message;
 use pace::Pace;
@@ -35,6 +36,8 @@ const CALL_LIMIT: Duration = Duration::from_secs(15);
 const HURRIED_CALL_LIMIT: Duration = Duration::from_secs(5);
 /// Time in which work that is in a hurry begins calls. The sweep sends the rest.
 const HURRIED_PASS_LIMIT: Duration = Duration::from_secs(15);
+/// Calls that run together after a call without an answer. So three sweeps can try more than a hundred events that time out.
+const SIDE_BY_SIDE: usize = 20;
 /// Slack accepts one message a second.
 const SLACK_GAP: Duration = Duration::from_secs(1);
 /// A cautious rate: a workflow of Teams answers before it posts, so its answer does not show that it is throttled.
@@ -107,35 +110,74 @@ impl<C: Clock> Notifier<C> {
         self.is_stopped.store(true, Ordering::Relaxed);
     }
 
-    /// Events that the receiver has not refused go first. The refused ones follow in the caller's order, so that a receiver gets them in
-    /// that order after an outage. If one of them fails again, those go next that have waited longest for a try.
+    /// Events that have not failed go first. The others follow in the caller's order, so that a receiver gets them in that order after an
+    /// outage.
     async fn post_within(&self, events: &[(String, String)], limits: Limits) -> Vec<Result<(), Undelivered>> {
         let wanted: Vec<Option<Value>> = events.iter().map(|(_, body)| self.wanted(body)).collect();
         let wanted = wanted.iter().enumerate().filter_map(|(at, event)| Some((at, event.as_ref()?)));
-        let places: Vec<Option<usize>> = events.iter().map(|(id, _)| self.failures().place_of(id)).collect();
-        let (refused, others): (Vec<_>, Vec<_>) = wanted.partition(|(at, _)| places[*at].is_some());
+        let turns: Vec<Option<u64>> = events.iter().map(|(id, _)| self.failures().turn_of(id)).collect();
+        let (new, failed): (Vec<_>, Vec<_>) = wanted.partition(|(at, _)| turns[*at].is_none());
+
+        let mut messages = VecDeque::from(message::of(self.config.form, &new, self.config.public_url.as_deref()));
+        messages.extend(message::of(self.config.form, &failed, self.config.public_url.as_deref()));
 
         let mut results = vec![Ok(()); events.len()];
-        for (were_refused, group) in [(false, others), (true, refused)] {
-            let mut messages = VecDeque::from(message::of(self.config.form, &group, self.config.public_url.as_deref()));
-            while let Some(Message { covers, body }) = messages.pop_front() {
-                let ids: Vec<&str> = covers.iter().map(|at| events[*at].0.as_str()).collect();
-                let next = if were_refused { Try::Repeated } else { self.failures().first_try_of(&ids) };
-                let result = self.send(&ids, &body, next, limits).await;
-
-                match (next, &result) {
-                    (Try::Repeated, Err(_)) => messages.make_contiguous().sort_by_key(|message| places[message.covers[0]]),
-                    (Try::First, Err(Undelivered::NotSent { .. })) => self.failures().note_not_sent(&ids),
-                    // The time does not allow a call for each event. Neighbours often fail alike, so the newest one goes next.
-                    (Try::Overdue, Err(_)) if self.failures().is_slow() && !messages.is_empty() => messages.rotate_right(1),
-                    _ => {}
-                }
-                for at in covers {
+        while !messages.is_empty() {
+            let mut has_failed_again = false;
+            for (message, result) in self.send_next(&mut messages, events, limits).await {
+                has_failed_again |= result.is_err() && turns[message.covers[0]].is_some();
+                for at in message.covers {
                     results[at] = result.clone();
                 }
             }
+            self.reorder(messages.make_contiguous(), &turns, has_failed_again);
         }
         results
+    }
+
+    /// Takes the next message that may be sent, or several of them, and also those before that must wait. Returns each with its result.
+    async fn send_next(
+        &self,
+        messages: &mut VecDeque<Message>,
+        events: &[(String, String)],
+        limits: Limits,
+    ) -> Vec<(Message, Result<(), Undelivered>)> {
+        // A chat has its pace, and shows the messages in the order of their arrival.
+        let may_overlap = matches!(self.config.form, Form::Json) && !limits.is_hurried;
+        let is_silent = self.failures().delay == Some(Delay::NoAnswer);
+        let calls_max = if may_overlap && is_silent { SIDE_BY_SIDE } else { 1 };
+
+        let mut ended = Vec::new();
+        let mut calls = Vec::new();
+        while calls.len() < calls_max
+            && let Some(message) = messages.pop_front()
+        {
+            let ids: Vec<&str> = message.covers.iter().map(|at| events[*at].0.as_str()).collect();
+            match self.begin_call(&ids, limits) {
+                Err(reason) => ended.push((message, Err(reason))),
+                Ok(()) => calls.push(async move {
+                    let result = self.send(&ids, &message.body, limits).await;
+                    (message, result)
+                }),
+            }
+        }
+
+        ended.extend(join_all(calls).await);
+        ended
+    }
+
+    /// The time may not allow a call for each of the remaining messages. So the same ones must not always be the last.
+    fn reorder(&self, messages: &mut [Message], turns: &[Option<u64>], has_failed_again: bool) {
+        if has_failed_again {
+            messages.sort_by_key(|message| turns[message.covers[0]]);
+        }
+
+        // Neighbours often fail alike, so the newest one goes next.
+        let failures = self.failures();
+        let new = messages.partition_point(|message| turns[message.covers[0]].is_none());
+        if new > 0 && failures.is_down() && failures.delay.is_some() {
+            messages[..new].rotate_right(1);
+        }
     }
 
     fn wanted(&self, body: &str) -> Option<Value> {
@@ -144,24 +186,27 @@ impl<C: Clock> Notifier<C> {
         self.config.events.iter().any(|wanted| wanted == kind).then_some(event)
     }
 
-    /// Sends one message with the events of these ids. If the receiver asks for a wait, sends it once more after that wait.
-    async fn send(&self, ids: &[&str], body: &Value, next: Try, limits: Limits) -> Result<(), Undelivered> {
-        if let Some(reason) = self.reason_to_wait(next, limits) {
-            return Err(reason);
+    fn begin_call(&self, ids: &[&str], limits: Limits) -> Result<(), Undelivered> {
+        let now = self.now();
+        let mut failures = self.failures();
+        if limits.is_hurried
+            && let Some(silence) = failures.silence(now)
+        {
+            return Err(silence);
         }
+        failures.begin_call(ids, now)
+    }
 
+    /// Sends one message with the events of these ids. If a receiver that has just worked asks for a wait, sends it once more after that.
+    async fn send(&self, ids: &[&str], body: &Value, limits: Limits) -> Result<(), Undelivered> {
         let limit = if limits.is_hurried { HURRIED_CALL_LIMIT } else { CALL_LIMIT };
         let mut refusal = None;
         while self.pace.take_turn(limits.stop_at).await && !self.is_stopped.load(Ordering::Relaxed) {
-            let begun = self.now();
             let answer = call::call(&self.client, &self.config, ids[0], body, self.pace.clock(), limit).await;
 
-            let asks_to_wait = matches!(answer, Answer::AsksToWait(..));
-            if let (Answer::AsksToWait(error, _), Some(_)) = (&answer, &refusal) {
-                self.failures().count_slow(next, begun, error);
-            }
-            let result = self.note(answer, ids, next, begun);
-            if !asks_to_wait || refusal.is_some() {
+            let may_repeat = matches!(answer, Answer::AsksToWait(..)) && refusal.is_none() && self.failures().calls_in_a_row() <= 1;
+            let result = self.note(answer, ids);
+            if !may_repeat {
                 return result;
             }
             refusal = Some(result);
@@ -171,51 +216,39 @@ impl<C: Clock> Notifier<C> {
         refusal.unwrap_or(Err(Undelivered::NotSent { why, wait: self.pace.wait() }))
     }
 
-    fn reason_to_wait(&self, next: Try, limits: Limits) -> Option<Undelivered> {
-        let now = self.now();
-        let mut failures = self.failures();
-        if limits.is_hurried
-            && let Some(silence) = failures.silence(now)
-        {
-            return Some(silence);
-        }
-        failures.reason_to_wait(next, now)
-    }
-
     /// Remembers the answer to a call, and returns what it means for the events.
-    fn note(&self, answer: Answer, ids: &[&str], tried: Try, begun: Instant) -> Result<(), Undelivered> {
+    fn note(&self, answer: Answer, ids: &[&str]) -> Result<(), Undelivered> {
         let now = self.now();
         let asked_wait = if let Answer::AsksToWait(_, wait) = answer { wait } else { Duration::ZERO };
         self.pace.answered(asked_wait);
 
         let mut failures = self.failures();
+        failures.delay = None;
         let undelivered = match answer {
             Answer::Accepted => {
-                failures.note_accepted(ids);
+                failures.note_working(now);
+                failures.forget(ids);
                 return Ok(());
             }
             Answer::Unreachable(error) => return Err(failures.note_unreachable(now, &error)),
-            Answer::Refused(error) => Undelivered::Refused(error),
-            Answer::Defect(error) => {
-                if tried == Try::Repeated {
-                    failures.count(tried, begun, &error);
-                }
+            Answer::Refused(error) => {
+                failures.note_working(now);
                 Undelivered::Refused(error)
             }
-            Answer::AsksToWait(error, _) => Undelivered::Failed(error),
-            Answer::Failed(error) => {
-                failures.count(tried, begun, &error);
+            Answer::Failed(error) => Undelivered::Failed(error),
+            Answer::AsksToWait(error, _) => {
+                failures.delay = Some(Delay::AskedToWait);
                 Undelivered::Failed(error)
             }
             Answer::TooSlow(error) => {
-                failures.count_slow(tried, begun, &error);
-                if tried != Try::Repeated {
+                failures.delay = Some(Delay::NoAnswer);
+                if failures.turn_of(ids[0]).is_none() {
                     failures.note_silence(now, &error);
                 }
                 Undelivered::Failed(error)
             }
         };
-        failures.note_refused(ids);
+        failures.note_failed(ids, now, undelivered.why());
         Err(undelivered)
     }
 

@@ -6,8 +6,7 @@ use shared::transactions::deliveries::Delivery;
 use super::Performed;
 use crate::outbound::{Outbound, Pass, Receiver, Undelivered};
 
-/// All events that wait for a receiver's outage are due at each sweep, so that they keep their order. The receiver still gets only a
-/// few calls.
+/// All events that wait for a receiver's outage are due at each sweep, so that they keep their order. The sender limits the calls.
 const UNTIL_NEXT_SWEEP_S: u32 = 1;
 
 /// `bodies` has one body for each event. An event is published when each receiver has accepted it.

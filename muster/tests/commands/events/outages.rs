@@ -18,8 +18,6 @@ use crate::running::Server;
 
 /// The faults that do not show whether the event or the receiver is the cause.
 const UNCLEAR_FAULTS: [Fault; 4] = [Fault::Status(502), Fault::ClosesConnection, Fault::Slow(16), Fault::AsksToWait];
-const QUICK_FAULTS: [Fault; 2] = [Fault::Status(502), Fault::ClosesConnection];
-const SLOW_FAULTS: [Fault; 2] = [Fault::Slow(16), Fault::AsksToWait];
 const FIVE_BAD_AND_A_GOOD: [&str; 6] = ["bad-1", "bad-2", "bad-3", "bad-4", "bad-5", "good"];
 const SWEEP_EVERY_S: u64 = 60;
 
@@ -114,19 +112,19 @@ impl Outbox {
 
 #[tokio::test]
 async fn events_that_were_not_sent_use_no_attempt_and_go_first_in_the_next_sweep() {
-    for fault in UNCLEAR_FAULTS {
-        let program = Program::failing("bad", fault);
-        let mut outbox = Outbox::with(&program, &FIVE_BAD_AND_A_GOOD).await;
+    let program = Program::failing("", Fault::Slow(16));
+    let ids = many("event", 50);
+    let mut outbox = Outbox::with(&program, &ids).await;
 
-        outbox.sweep().await;
-        assert_eq!(outbox.attempts().await, [1, 1, 1, 0, 0, 0], "{fault:?}");
+    let sent = outbox.sweep().await;
+    let attempts: Vec<u32> = ids.iter().map(|id| u32::from(sent.contains(id))).collect();
+    assert_eq!((sent.len(), outbox.attempts().await), (41, attempts));
 
-        outbox.restart(false);
-        let mut calls = outbox.sweep().await;
-        calls.dedup();
-        assert_eq!(calls[..3], ["bad-4", "bad-5", "good"], "{fault:?}");
-        assert_eq!(program.accepted(), ["good"], "{fault:?}");
-    }
+    outbox.restart(false);
+    program.repair("");
+    let (repeated, mut expected): (Vec<_>, Vec<_>) = ids.into_iter().partition(|id| sent.contains(id));
+    expected.extend(repeated);
+    assert_eq!(outbox.sweep().await, expected);
 }
 
 #[tokio::test]
@@ -179,26 +177,14 @@ async fn events_that_are_always_refused_do_not_delay_a_new_one() {
 }
 
 #[tokio::test]
-async fn events_that_a_working_program_refuses_delay_no_other() {
-    for status in [400, 500] {
-        let program = Program::failing("bad", Fault::Status(status));
-        let outbox = Outbox::with(&program, &FIVE_BAD_AND_A_GOOD).await;
+async fn events_that_fail_quickly_delay_no_other_and_change_no_order() {
+    for fault in [Fault::Status(400), Fault::Status(500), Fault::Status(502), Fault::ClosesConnection] {
+        let program = Program::failing("bad", fault);
+        let ids = [many("bad", 5), many("good", 3)].concat();
+        let outbox = Outbox::with(&program, &ids).await;
 
-        assert_eq!(outbox.sweep().await, FIVE_BAD_AND_A_GOOD);
+        assert_eq!((outbox.sweep().await, program.open_calls_max()), (ids, 1), "{fault:?}");
     }
-}
-
-#[tokio::test]
-async fn a_program_that_answers_500_gets_each_new_event_and_three_repetitions_in_a_sweep() {
-    let program = Program::failing("", Fault::Status(500));
-    let outbox = Outbox::with(&program, &many("old", 30)).await;
-
-    let mut calls = Vec::new();
-    for _ in 0..3 {
-        calls.push(outbox.sweep().await.len());
-    }
-
-    assert_eq!(calls, [30, 3, 3]);
 }
 
 /// A hundred bad events, and a good one at this position.
@@ -209,84 +195,98 @@ fn hundred_bad_and_a_good(position: usize) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn a_hundred_refused_events_delay_a_good_one_by_one_sweep() {
-    let in_the_middle = QUICK_FAULTS.map(|fault| (fault, 50));
-    let at_the_end = UNCLEAR_FAULTS.map(|fault| (fault, 100));
-    for (fault, position) in in_the_middle.into_iter().chain(at_the_end) {
-        let program = Program::failing("bad", fault);
-        let outbox = Outbox::with(&program, &hundred_bad_and_a_good(position)).await;
+async fn a_hundred_refused_events_delay_a_good_one_by_two_sweeps() {
+    for fault in UNCLEAR_FAULTS {
+        for position in [0, 10, 25, 50, 75, 90, 100] {
+            let program = Program::failing("bad", fault);
+            let outbox = Outbox::with(&program, &hundred_bad_and_a_good(position)).await;
 
-        for _ in 0..2 {
-            outbox.sweep().await;
+            let sweeps = if position == 100 { 1 } else { 3 };
+            for _ in 0..sweeps {
+                outbox.sweep().await;
+            }
+
+            assert_eq!(program.accepted(), ["good"], "{fault:?} at {position}");
         }
-
-        assert_eq!(program.accepted(), ["good"], "{fault:?} at {position}");
     }
 }
 
 #[tokio::test]
-async fn three_events_that_time_out_delay_a_good_one_by_one_sweep() {
-    for position in [0, 4, 8, 12] {
-        let program = Program::failing("bad", Fault::Slow(16));
-        let mut ids = many("bad", 12);
-        ids.insert(position, "good".to_owned());
-        let outbox = Outbox::with(&program, &ids).await;
+async fn a_hundred_refused_events_delay_one_that_has_failed_once_by_two_sweeps() {
+    for fault in UNCLEAR_FAULTS {
+        for position in [0, 10, 25, 50, 75, 90, 100] {
+            let program = Program::failing("bad", fault);
+            program.fail("good", Fault::Status(502));
+            let outbox = Outbox::with(&program, &hundred_bad_and_a_good(position)).await;
+            until("the first call", async || outbox.sweep().await.iter().any(|id| id == "good").then_some(())).await;
 
-        for _ in 0..=12 / 3 {
-            outbox.sweep().await;
+            program.repair("good");
+            for _ in 0..3 {
+                outbox.sweep().await;
+            }
+
+            assert_eq!(program.accepted(), ["good"], "{fault:?} at {position}");
         }
-
-        assert_eq!(program.accepted(), ["good"], "at {position}");
     }
 }
 
 #[tokio::test]
-async fn an_event_that_has_failed_takes_turns_with_two_others_in_a_sweep() {
-    for (fault, sweeps) in [(Fault::Status(502), 12 / 2 + 1), (Fault::Status(400), 1)] {
-        let program = Program::failing("bad", fault);
+async fn a_hundred_events_that_time_out_delay_many_good_ones_by_two_sweeps() {
+    let program = Program::failing("bad", Fault::Slow(16));
+    let ids: Vec<String> = (0..110).map(|at| format!("{}-{at}", if at % 11 == 5 { "good" } else { "bad" })).collect();
+    let outbox = Outbox::with(&program, &ids).await;
+
+    for _ in 0..3 {
+        outbox.sweep().await;
+    }
+
+    assert_eq!((program.accepted().len(), program.open_calls_max()), (10, 20));
+}
+
+#[tokio::test]
+async fn after_a_long_outage_any_answer_of_a_working_receiver_ends_all_pauses() {
+    for (new, is_delivered) in [("accepted", true), ("refused", true), ("bad", false)] {
+        let program = Program::failing("bad", Fault::Status(502));
         program.fail("good", Fault::Status(502));
-        let mut ids = many("bad", 12);
-        ids.push("good".to_owned());
-        let outbox = Outbox::with(&program, &ids).await;
-        outbox.sweep().await;
-        outbox.sweep().await;
+        program.fail("refused", Fault::Status(400));
+        let outbox = Outbox::with(&program, &hundred_bad_and_a_good(50)).await;
+        for _ in 0..9 {
+            outbox.sweep().await;
+        }
 
         program.repair("good");
-        for _ in 0..sweeps {
-            outbox.sweep().await;
-        }
+        outbox.hurry(new).await;
 
-        assert_eq!(program.accepted(), ["good"], "{fault:?}");
+        assert_eq!(outbox.sweep().await.iter().any(|id| id == "good"), is_delivered, "{new}");
     }
 }
 
 #[tokio::test]
-async fn a_receiver_that_fails_quickly_gets_each_event_once_and_then_three_in_a_sweep() {
-    for fault in QUICK_FAULTS {
+async fn a_receiver_that_is_down_gets_each_event_after_growing_pauses() {
+    for fault in UNCLEAR_FAULTS.into_iter().chain([Fault::Status(500)]) {
         let program = Program::failing("", fault);
         let outbox = Outbox::with(&program, &many("old", 30)).await;
 
         let mut calls = Vec::new();
-        for _ in 0..4 {
+        for _ in 0..32 {
             calls.push(outbox.sweep().await.len());
         }
 
-        assert_eq!(calls, [3, 27, 3, 3], "{fault:?}");
+        // Each sweep has three calls that ignore the pauses, and may repeat one after `Retry-After`.
+        assert!(calls.iter().sum::<usize>() <= 30 * 6 + 32 * 4, "{fault:?}: {calls:?}");
+        assert!(calls.iter().all(|calls| *calls >= 3), "{fault:?}: {calls:?}");
+        program.repair("");
+        assert_eq!(outbox.sweep().await, many("old", 30), "{fault:?}");
     }
 }
 
 #[tokio::test]
-async fn a_receiver_that_fails_slowly_gets_three_events_in_a_sweep() {
-    for fault in SLOW_FAULTS {
-        let program = Program::failing("", fault);
-        let outbox = Outbox::with(&program, &many("old", 30)).await;
-        let calls_for_each = if matches!(fault, Fault::AsksToWait) { 2 } else { 1 };
+async fn a_round_does_not_wait_for_a_receiver_that_was_silent_in_the_sweep() {
+    let program = Program::failing("", Fault::Slow(16));
+    let outbox = Outbox::with(&program, &many("old", 30)).await;
+    outbox.sweep().await;
 
-        for sweep in 0..4 {
-            assert_eq!(outbox.sweep().await.len(), 3 * calls_for_each, "{fault:?}");
-            assert_eq!(outbox.hurry(&format!("new-{sweep}")).await, [""; 0], "{fault:?}");
-        }
-    }
+    assert_eq!(outbox.hurry("new").await, [""; 0]);
 }
 
 #[tokio::test]
@@ -470,14 +470,40 @@ async fn a_hundred_refused_events_delay_a_good_one_by_two_sweeps_on_a_stack() {
 }
 
 #[tokio::test]
+async fn a_hundred_events_that_time_out_delay_a_good_one_by_two_sweeps_on_a_stack() {
+    // The sandboxes of a real stack work at the same time. This is the share of one.
+    let program = Program::failing("bad", Fault::Slow(16));
+    let ids = [many("bad", 100 / SANDBOXES as usize), vec!["good".to_owned()]].concat();
+    let mut stack = Stack::with(&program, 1, &ids).await;
+
+    stack.run_until(2 * SWEEP_EVERY_S).await;
+
+    assert_eq!(program.accepted(), ["good"]);
+}
+
+#[tokio::test]
+async fn an_event_that_has_failed_once_is_sent_when_its_queue_returns_it() {
+    for sandboxes in 1..=SANDBOXES {
+        let program = Program::failing("bad", Fault::Status(502));
+        program.fail("good", Fault::Status(502));
+        let mut stack = Stack::with(&program, sandboxes, &hundred_bad_and_a_good(50)).await;
+        stack.run_until(1).await;
+
+        program.repair("good");
+        stack.run_until(301).await;
+
+        assert_eq!(program.accepted(), ["good"], "{sandboxes} sandboxes");
+    }
+}
+
+#[tokio::test]
 async fn a_receiver_that_is_down_gets_few_calls_from_each_sandbox() {
-    for (fault, calls_max) in [(Fault::Status(502), 40), (Fault::ClosesConnection, 40), (Fault::Slow(16), 3 * 3 * SANDBOXES as usize)] {
+    for fault in [Fault::Status(502), Fault::ClosesConnection, Fault::Slow(16)] {
         let program = Program::failing("", fault);
         let mut stack = Stack::with(&program, SANDBOXES, &many("event", 40)).await;
 
         stack.run_until(3 * SWEEP_EVERY_S).await;
-        let calls = program.take_calls().len();
-        assert!((3..=calls_max).contains(&calls), "{fault:?}: {calls}");
+        assert_eq!(program.take_calls().len(), 40, "{fault:?}");
 
         program.repair("");
         stack.run_until(9 * SWEEP_EVERY_S).await;

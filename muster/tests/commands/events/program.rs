@@ -35,8 +35,12 @@ struct State {
     /// By the start of an event's id.
     faults: BTreeMap<String, Fault>,
     passed: Duration,
-    /// The time limit of the running call.
+    /// The time limit of the running calls.
     limit: Duration,
+    open_calls: usize,
+    /// The open calls that will get no answer.
+    hanging_calls: usize,
+    open_calls_max: usize,
     calls: Vec<String>,
     accepted: Vec<String>,
 }
@@ -52,8 +56,27 @@ impl Clock for Program {
     }
 
     fn time_out(&self, limit: Duration) -> impl Future<Output = ()> + Send {
-        self.state().limit = limit;
-        self.timed_out.notified()
+        let mut state = self.state();
+        state.limit = limit;
+        state.open_calls += 1;
+        state.open_calls_max = state.open_calls_max.max(state.open_calls);
+        drop(state);
+
+        let call = OpenCall(self);
+        let timed_out = self.timed_out.notified();
+        async move {
+            timed_out.await;
+            drop(call);
+        }
+    }
+}
+
+struct OpenCall<'p>(&'p Program);
+
+impl Drop for OpenCall<'_> {
+    fn drop(&mut self) {
+        self.0.state().open_calls -= 1;
+        self.0.end_hanging_calls();
     }
 }
 
@@ -78,7 +101,7 @@ impl Program {
 
     pub fn listen(&self) {
         let socket = self.state().socket.take().expect("it does not listen yet");
-        tokio::spawn(self.clone().serve(socket.listen(16).expect("it can listen")));
+        tokio::spawn(self.clone().serve(socket.listen(64).expect("it can listen")));
     }
 
     pub fn fail(&self, ids: &str, fault: Fault) {
@@ -108,6 +131,22 @@ impl Program {
         self.state().accepted.clone()
     }
 
+    /// The most calls that were open together.
+    pub fn open_calls_max(&self) -> usize {
+        self.state().open_calls_max
+    }
+
+    /// Calls that run side by side reach their limit together, after all others have ended.
+    fn end_hanging_calls(&self) {
+        let mut state = self.state();
+        if state.hanging_calls > 0 && state.hanging_calls == state.open_calls {
+            let limit = state.limit;
+            state.passed += limit;
+            state.hanging_calls = 0;
+            self.timed_out.notify_waiters();
+        }
+    }
+
     fn state(&self) -> MutexGuard<'_, State> {
         self.state.lock().expect("no test panics while it holds this")
     }
@@ -127,7 +166,8 @@ impl Program {
             Some(Fault::AsksToWait) => (503, "retry-after: 1\r\n"),
             Some(Fault::ClosesConnection) => return,
             Some(Fault::Slow(_)) => {
-                self.timed_out.notify_one();
+                self.state().hanging_calls += 1;
+                self.end_hanging_calls();
                 // Returns when Muster has closed the connection.
                 let _ = stream.read_u8().await;
                 return;
@@ -145,9 +185,8 @@ impl Program {
 
         if let Some(Fault::Slow(seconds)) = fault {
             let needed = Duration::from_secs(seconds);
-            let limit = state.limit;
-            state.passed += needed.min(limit);
-            if needed < limit {
+            if needed < state.limit {
+                state.passed += needed;
                 fault = None;
             }
         }
