@@ -59,7 +59,7 @@ fn nonsense(dice: &mut Dice, turn: usize) -> Value {
         10 => json!({ "files": [{ "path": "access/same.txt", "content": format!("{turn}"), "base": "absent" }] }),
         11 => {
             let nested = (0..1 + dice.below(60)).fold(json!(vec![1; 500]), |inner, _| json!([inner]));
-            return json!({ "subject_id": format!("eve-{turn}"), "target_key": "t0", "action": "grant", "attributes": { "a": nested } });
+            return json!({ "subject_id": format!("eve-{turn}"), "target_key": "t0", "action": "grant", "attributes": { "role": nested } });
         }
         12 => return json!({ "subject_id": "@".repeat(84 + turn % 10), "target_key": "t1", "action": "grant" }),
         _ => return json!({ "subject_id": format!("eve-{turn}"), "target_key": target, "action": "grant", "priority": 9 }),
@@ -82,7 +82,7 @@ async fn outcome(seed: Option<u64>) -> BTreeMap<usize, (String, Option<String>, 
     for target in 0..TARGETS {
         journey.world.sql("INSERT INTO target (target_key, partition_key) VALUES (?, 'default')", (format!("t{target}"),)).await;
     }
-    let api = Api::of(&journey.world);
+    let api = Api::of(&journey.world).with_plain_callers(&journey.world).await;
     let mut dice = Dice(seed.unwrap_or_default());
     let bad_at = dice.below(OTHERS);
     let mut asked = Vec::new();
@@ -94,7 +94,7 @@ async fn outcome(seed: Option<u64>) -> BTreeMap<usize, (String, Option<String>, 
                 assert!(answer.status < 500 && answer.body.to_string().len() < 50_000, "{body} is answered {answer:?}");
             }
             if number == bad_at {
-                let body = json!({ "subject_id": "eve-bad", "target_key": "t3", "action": "grant", "attributes": { "note": BAD } });
+                let body = json!({ "subject_id": "eve-bad", "target_key": "t3", "action": "grant", "attributes": { "role": BAD } });
                 assert_eq!(api.post(EVE, "bad", &body).await.status, 201);
             }
         }
