@@ -7,6 +7,7 @@ use model::state::FailCause;
 use muster_tests::deadline::within;
 use muster_tests::{begin_fail, fail, revoke, with_role, withdraw};
 use pipeline::branch::follow_all;
+use sha2::{Digest, Sha256};
 use shared::transactions::admit::{Admissions, Terms};
 
 use super::costly::by_hand::{adopted, edit, team};
@@ -342,4 +343,76 @@ async fn a_repeated_grant_returns_after_a_revert_also_outside_the_places() {
         assert_eq!(answered(&journey, "last", json!({ "action": "revoke" })).await, "MERGED", "{grant}");
         assert_eq!(journey.file_on_main(path), before, "{grant}");
     }
+}
+
+const NOTES: &str = "access/ann.txt";
+
+/// A grant of the whole file. `None` deletes it, or says that it is absent.
+fn whole_file(content: Option<&str>, over: Option<&str>) -> Value {
+    let base = over.map_or_else(|| "absent".to_owned(), |text| hex::encode(Sha256::digest(text)));
+    let file = match content {
+        Some(content) => json!({ "path": NOTES, "content": content, "base": base }),
+        None => json!({ "path": NOTES, "delete": true, "base": base }),
+    };
+    json!({ "action": "grant", "change": { "files": [file] } })
+}
+
+async fn set_by_hand(journey: &Journey, content: Option<&str>) {
+    journey.forge.push_as("dora", "main", &[(NOTES, content)], "By hand").await.expect("a push");
+}
+
+#[tokio::test]
+async fn a_repeated_grant_replaces_a_file_again_if_its_base_names_the_content() {
+    for granted in [Some("new"), None] {
+        let journey = Journey::new().await;
+        set_by_hand(&journey, Some("old")).await;
+        let grant = whole_file(granted, Some("old"));
+        assert_eq!(answered(&journey, "first", grant.clone()).await, "MERGED");
+        assert_eq!(answered(&journey, "unreverted", grant.clone()).await, "MERGED");
+        assert_eq!(journey.forge.merge_requests().len(), 1);
+
+        set_by_hand(&journey, Some("old")).await;
+        assert_eq!(answered(&journey, "reverted", grant.clone()).await, "MERGED");
+        assert_eq!(journey.file_on_main(NOTES).as_deref(), granted);
+
+        set_by_hand(&journey, Some("edited")).await;
+        let refusal = answered(&journey, "edited", grant).await;
+        assert!(refusal.starts_with("base_mismatch") && refusal.contains(&hex::encode(Sha256::digest("edited"))), "{refusal}");
+        assert_eq!(journey.file_on_main(NOTES).as_deref(), Some("edited"));
+        assert_eq!(answered(&journey, "cured", whole_file(granted, Some("edited"))).await, "MERGED");
+
+        if granted.is_some() {
+            set_by_hand(&journey, None).await;
+            assert_eq!(answered(&journey, "deleted", whole_file(granted, None)).await, "MERGED");
+        }
+        assert_eq!(journey.file_on_main(NOTES).as_deref(), granted);
+        journey.world.assert_invariants().await;
+    }
+}
+
+#[tokio::test]
+async fn a_revoke_still_deletes_the_own_file_after_a_repeated_change_of_the_access() {
+    let journey = Journey::new().await;
+    assert_eq!(answered(&journey, "first", whole_file(Some("reader"), None)).await, "MERGED");
+    let grant = whole_file(Some("admin"), Some("reader"));
+    for key in ["changed", "unreverted"] {
+        assert_eq!(answered(&journey, key, grant.clone()).await, "MERGED", "{key}");
+    }
+
+    set_by_hand(&journey, Some("reader")).await;
+    assert_eq!(answered(&journey, "reverted", grant).await, "MERGED");
+    assert_eq!(journey.file_on_main(NOTES).as_deref(), Some("admin"));
+
+    assert_eq!(answered(&journey, "last", json!({ "action": "revoke" })).await, "MERGED");
+    assert_eq!(journey.file_on_main(NOTES), None);
+}
+
+#[tokio::test]
+async fn a_first_grant_needs_the_right_base_also_if_the_file_is_as_wanted() {
+    let journey = Journey::new().await;
+    set_by_hand(&journey, Some("new")).await;
+
+    let refusal = answered(&journey, "first", whole_file(Some("new"), Some("old"))).await;
+
+    assert!(refusal.starts_with("base_mismatch"), "{refusal}");
 }

@@ -28,6 +28,19 @@ pub fn base_on_own_files(writes: &mut Writes, granted: &GrantChange) {
     }
 }
 
+/// Chooses the bases of a grant that writes the same files as the one in force. The caller's bases may be those from before that grant.
+pub fn base_repetition(writes: &mut Writes, granted: &GrantChange) {
+    for (file, own) in writes.files.iter_mut().zip(&granted.writes.files) {
+        let own_blob = own.content.as_deref().map(blob_id);
+        match (&file.base, &own.base) {
+            // The caller's hash would turn a file of the access into one that no revoke deletes.
+            (Some(Base::Sha256(_)), Some(Base::Written(before))) if Some(before) != own_blob.as_ref() => file.base.clone_from(&own.base),
+            (Some(Base::Sha256(_)), _) | (Some(Base::Absent), Some(Base::Sha256(_))) => {}
+            _ => file.base = None,
+        }
+    }
+}
+
 /// Problems of the files' paths.
 pub fn path_problems(request: &Request, writes: &Writes, allowed_prefixes: &[String]) -> Vec<String> {
     let outside = |path: &str| format!("path {path:?} lies outside the partition's allowed prefixes {allowed_prefixes:?}");

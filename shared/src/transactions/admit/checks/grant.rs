@@ -1,7 +1,7 @@
 //! Checks a grant, and finds its change.
 
 use model::access_layout::AccessLayout;
-use model::decide::admit::wanted::base_on_own_files;
+use model::decide::admit::wanted::{base_on_own_files, base_repetition};
 use model::ids::Principal;
 use model::input_error::InputError;
 use model::request::{Change, Earlier, GrantChange, Request, can_expire, is_same, replace};
@@ -87,10 +87,8 @@ fn replacing(
         if routed.member.caller.is_none() || is_seen_by_reader(&access.granted, request, &partition.layout) {
             return Err(routed.held());
         }
-        // Only a round can tell whether Git still has this grant. The caller's bases are those from before it.
-        for file in &mut wanted.writes.files {
-            file.base = None;
-        }
+        // Only a round can tell whether Git still has this grant.
+        base_repetition(&mut wanted.writes, granted);
     }
     if routed.member.caller.is_some() && loses_return(request, access) && has_same_role(request, access, partition) {
         return Err(refused(vec![EARLIER_END.into()]));

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use sha2::{Digest, Sha256};
 
 use super::encrypted::encrypted;
-use super::{BaseFile, BaseFiles, Kind, at, is_written, touched, written};
+use super::{BaseFile, BaseFiles, Kind, at, difference, is_written, touched, written};
 use crate::ids::OperationId;
 use crate::paths;
 use crate::request::{Base, Change, FileChange};
@@ -21,7 +21,15 @@ pub(super) fn misfit(change: &Change, base: &BaseFiles, allowed_prefixes: &[Stri
     if let Some(refusal) = written(change).find_map(|path| encrypted(path, base)) {
         return Some(refusal);
     }
-    obstructed(change, base).or_else(|| change.all_files().find_map(|file| misplaced(file, at(base, &file.path))))
+    let mut to_compare = change.all_files().filter(|file| !is_still_granted(change, file, base));
+    obstructed(change, base).or_else(|| to_compare.find_map(|file| misplaced(file, at(base, &file.path))))
+}
+
+/// Whether the grant in force has the same file, and the branch still has it. A repeated grant then names the content from before.
+fn is_still_granted(change: &Change, file: &FileChange, base: &BaseFiles) -> bool {
+    let Some(earlier) = change.as_grant().and_then(|grant| grant.earlier.as_ref()) else { return false };
+    let is_repeated = earlier.granted.writes.files.iter().any(|own| own.path == file.path && own.content == file.content);
+    is_repeated && matches!(file.base, Some(Base::Sha256(_))) && difference(file, at(base, &file.path)).is_none()
 }
 
 /// Code of a member if another object on the target branch, such as a folder or a link, blocks its path.
