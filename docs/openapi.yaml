@@ -1605,8 +1605,8 @@ components:
     RequestStatus:
       description: >-
         WAITING for a round; IN_BATCH; MERGED; REJECTED, with the reason in `code`; FAILED; WITHDRAWN; CLOSED after FAILED, or if superseded. Muster
-        tries a FAILED revoke again by itself. A FAILED grant stays so until an operator recovers it or its requester withdraws
-        it.
+        tries a FAILED revoke again by itself, unless its code is `round_died`. A FAILED grant stays so until an operator recovers it or
+        its requester withdraws it.
       enum: [WAITING, IN_BATCH, MERGED, REJECTED, FAILED, WITHDRAWN, CLOSED]
     ProposalStatus:
       description: >-

@@ -2,6 +2,7 @@
 
 use std::time::Instant;
 
+use model::codes::ROUND_DIED;
 use model::ids::{OperationId, Principal, RequestKey};
 use model::request::{Earlier, Request};
 use pipeline::relay::Relay;
@@ -17,17 +18,21 @@ use super::pages::{Handled, Rows};
 use super::{SweepReport, noted};
 
 /// Lets each FAILED revoke that is due wait again, and raises an alarm with the age of its access.
+///
+/// A revoke that has ended the process would end it again. It waits for an operator, and each sweep repeats its alarm.
 pub(super) async fn retry_failed_revokes(relay: &Relay, report: &mut SweepReport, stop_at: Instant) -> Result<u32, StoreError> {
     let mut rows = Rows::until(stop_at);
     while let Some(revoke) = rows.next(failed_revokes(&relay.store, rows.page())).await? {
+        let is_deadly = revoke.code.as_deref() == Some(ROUND_DIED);
         tracing::error!(
             event = "alarm",
             alarm = "access_not_revoked",
+            code = is_deadly.then_some(ROUND_DIED),
             operation = %revoke.operation,
             age_s = revoke.age_s,
             retries = revoke.retries,
         );
-        rows.note(retry(relay, revoke.operation, revoke.version, report).await?);
+        rows.note(if is_deadly { Handled::Left } else { retry(relay, revoke.operation, revoke.version, report).await? });
     }
     Ok(rows.counted())
 }

@@ -212,8 +212,8 @@ fn held(action: Action, status: Option<AccessStatus>, operation: Option<&Operati
                 .to_owned()
         }
         (Action::Grant, Some(AccessStatus::Failed)) => {
-            "its last request, a revoke, is FAILED, so the access still exists; Muster tries the revoke again; to keep the access, \
-             withdraw the revoke"
+            "its last request, a revoke, is FAILED, so the access still exists; Muster or an operator tries the revoke again; to keep \
+             the access, withdraw the revoke"
                 .to_owned()
         }
         // A caller's revoke meets any other revoke.

@@ -66,6 +66,7 @@ async fn of_batch(store: &Store, batch: &ActiveBatch) -> Result<Option<(String, 
 
 fn of_revokes(partition: &PartitionStatus) -> Option<(String, String)> {
     let failed = partition.revokes.failed;
-    let todo = "`muster list --status FAILED` shows them, and `muster why ID` the cause; remove it, and Muster tries them again";
+    let todo = "`muster list --status FAILED` shows them, and `muster why ID` the cause; remove it, and Muster tries them again; \
+                one with the code round_died waits until you recover it";
     (failed > 0).then(|| (format!("FAILED revokes: {failed}; their accesses still exist"), todo.to_owned()))
 }

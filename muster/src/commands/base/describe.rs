@@ -116,6 +116,9 @@ pub fn next_step(request: &RequestAnswer, screen: &Screen) -> Option<String> {
         }
         (OperationStatus::Failed, Action::Grant) => format!("{first} run `muster grant` again.{}", withdraw("give it up")),
         (OperationStatus::Failed, Action::Change) => format!("{first} send the change again.{}", withdraw("give it up")),
+        (OperationStatus::Failed, Action::Revoke) if request.code.as_deref() == Some(codes::ROUND_DIED) => {
+            format!("The access still exists. Ask an operator to recover the revoke.{}", withdraw("keep the access"))
+        }
         (OperationStatus::Failed, Action::Revoke) => {
             format!("The access still exists, and Muster tries the revoke again.{}", withdraw("keep the access"))
         }

@@ -2,6 +2,7 @@
 
 use api::MergeRequestView;
 use api::lists::Listed;
+use model::codes::ROUND_DIED;
 use model::columns::{by_code, truth};
 use model::decide::values::order::{LANDED_BEFORE, LATE_SEQUENCE};
 use model::ids::{BatchId, OperationId, Principal, SubjectId, TargetKey};
@@ -123,6 +124,10 @@ impl RequestView {
             ),
             (OperationStatus::Failed, Action::Change) => {
                 format!("{first} send a new change of the same places, which closes this request; or withdraw this request with DELETE")
+            }
+            (OperationStatus::Failed, Action::Revoke) if self.code.as_deref() == Some(ROUND_DIED) => {
+                "ask an operator to recover the revoke: the access still exists, and Muster does not try this revoke again by itself"
+                    .to_owned()
             }
             (OperationStatus::Failed, Action::Revoke) => {
                 "wait: the access still exists, and Muster tries the revoke again; to keep the access, withdraw the revoke with DELETE"

@@ -48,7 +48,7 @@ const LIST_FAILED_WITHDRAWN: &str = sql!(
 /// between its last two failures, the revoke itself is bad.
 const LIST_FAILED_REVOKES: &str = sql!(
     "/* expiry.list_failed_revokes */ \
-    SELECT o.operation_id, o.version, r.retries, GREATEST(0, TIMESTAMPDIFF(SECOND, o.created_at, CURRENT_TIMESTAMP(6))) AS age_s \
+    SELECT o.operation_id, o.version, o.code, r.retries, GREATEST(0, TIMESTAMPDIFF(SECOND, o.created_at, CURRENT_TIMESTAMP(6))) AS age_s \
     FROM operation o FORCE INDEX (idx_status_operation) \
     STRAIGHT_JOIN merge_batch_request r FORCE INDEX (uk_operation_id) ON r.operation_id = o.operation_id \
     STRAIGHT_JOIN merge_partition p FORCE INDEX (PRIMARY) ON p.partition_key = o.partition_key \
@@ -160,6 +160,7 @@ pub struct FailedRevoke {
     #[mysql(rename = "operation_id")]
     pub operation: OperationId,
     pub version: u64,
+    pub code: Option<String>,
     /// Number of automatic retries.
     pub retries: u64,
     /// Seconds since the request.

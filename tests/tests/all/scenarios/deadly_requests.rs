@@ -10,8 +10,9 @@ use model::ids::{BatchId, OperationId};
 use model::state::FailCause;
 use muster_tests::deadline::within;
 use muster_tests::journey::{Journey, order, stop_at};
+use muster_tests::logged::Lines;
 use muster_tests::probes::{At as Point, Pause};
-use muster_tests::{begin_fail, fail, grant, request};
+use muster_tests::{begin_fail, fail, grant, request, revoke};
 use pipeline::forge::*;
 use pipeline::relay::Relay;
 use pipeline::settlement::Progress;
@@ -91,6 +92,46 @@ async fn smaller_batches_find_the_request_that_kills_its_round() {
     finish(&journey, journey.world.claimed("rest").await, Progress::Succeeded).await;
     assert_eq!([journey.status_of(&good[0]).await, journey.status_of(&good[1]).await], ["MERGED"; 2]);
     journey.world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn a_revoke_that_kills_its_round_waits_for_an_operator_with_its_alarm() {
+    let journey = Journey::new().await;
+    let world = &journey.world;
+    for person in ["ann", "ben"] {
+        world.admitted(grant(person, "db")).await;
+    }
+    finish(&journey, world.claimed("grants").await, Progress::Succeeded).await;
+
+    let deadly = world.admitted(revoke("ann", "db")).await;
+    let batch = world.claimed("deadly").await;
+    for _ in 0..3 {
+        die_in_rendering(&journey, batch).await;
+    }
+    finish(&journey, batch, Progress::Failed).await;
+    let other = world.admitted(revoke("ben", "db")).await;
+    let batch = world.claimed("other").await;
+    let _ = world.run(&begin_fail(batch, FailCause::Content)).await;
+    let _ = world.run(&fail(batch, "settler")).await;
+
+    // The sweep's deletion of old data must leave the revoke too.
+    let (lines, _guard) = Lines::gathered();
+    for (sweeps, days, retried) in [(1, 1, 1), (2, 0, 0), (3, 1_000, 0)] {
+        world.age(days).await;
+        assert_eq!(journey.sweep().await["retried_revokes"], retried);
+
+        let mut alarms = lines.alarms("access_not_revoked");
+        alarms.retain(|alarm| alarm["code"] == "round_died");
+        assert_eq!((alarms.len(), &alarms[0]["operation"]), (sweeps, &json!(deadly)));
+        assert_eq!([journey.status_of(&deadly).await, journey.status_of(&other).await], ["FAILED", "WAITING"]);
+    }
+    finish(&journey, world.claimed("retried").await, Progress::Succeeded).await;
+
+    let recover = order("recover", json!({ "operation_id": deadly, "to": "waiting" }));
+    assert_eq!(ops::handle(&journey.relay, recover, stop_at()).await.expect("an answer")["outcome"], "done");
+    finish(&journey, world.claimed("recovered").await, Progress::Succeeded).await;
+    assert_eq!(journey.status_of(&deadly).await, "MERGED");
+    world.assert_invariants().await;
 }
 
 #[tokio::test]

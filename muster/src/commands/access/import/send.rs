@@ -170,7 +170,7 @@ fn judge(row: &mut Row, after: &str, result: &RowAnswer) -> Next {
         Some(Admitted::Request(revoke)) if is_present_state && revoke.status == OperationStatus::Merged => row.result = Outcome::Unchanged,
         Some(Admitted::Request(revoke)) if is_present_state && revoke.status == OperationStatus::Failed => {
             row.operation_id = Some(revoke.operation_id.clone());
-            row.ends(Outcome::Failed, "its revoke has failed, so the access still exists; Muster tries the revoke again");
+            row.ends(Outcome::Failed, "its revoke has failed, so the access still exists; Muster or an operator tries the revoke again");
         }
         Some(Admitted::Request(request)) => {
             let has_ended = !matches!(request.status.known(), Some(OperationStatus::Waiting | OperationStatus::InBatch));
