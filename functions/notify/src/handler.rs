@@ -34,6 +34,8 @@ pub use pace::{Clock, SystemClock};
 /// Time for one call if no caller waits. Standard Webhooks advises 15 to 30 s.
 const CALL_LIMIT: Duration = Duration::from_secs(15);
 const HURRIED_CALL_LIMIT: Duration = Duration::from_secs(5);
+/// Work that is in a hurry treats a failure after this time like a call without an answer.
+const SLOW_FAILURE: Duration = Duration::from_secs(2);
 /// Time in which work that is in a hurry begins calls. The sweep sends the rest.
 const HURRIED_PASS_LIMIT: Duration = Duration::from_secs(15);
 /// Calls that run together after a call without an answer. So three sweeps can try more than a hundred events that time out.
@@ -202,10 +204,17 @@ impl<C: Clock> Notifier<C> {
         let limit = if limits.is_hurried { HURRIED_CALL_LIMIT } else { CALL_LIMIT };
         let mut refusal = None;
         while self.pace.take_turn(limits.stop_at).await && !self.is_stopped.load(Ordering::Relaxed) {
+            let began = self.now();
             let answer = call::call(&self.client, &self.config, ids[0], body, self.pace.clock(), limit).await;
 
             let may_repeat = matches!(answer, Answer::AsksToWait(..)) && refusal.is_none() && self.failures().calls_in_a_row() <= 1;
             let result = self.note(answer, ids);
+            if let Err(undelivered) = &result
+                && limits.is_hurried
+                && self.now() > began + SLOW_FAILURE
+            {
+                self.failures().note_silence(self.now(), undelivered.why());
+            }
             if !may_repeat {
                 return result;
             }

@@ -50,8 +50,13 @@ pub fn replace(granted: &GrantChange, mut wanted: GrantChange) -> Result<GrantCh
         matches!(edit.edit.action, Action::Set(_) | Action::Unset)
             && granted.writes.edits.iter().filter(|one| is_same_place(one, edit)).count() > 1
     };
-    let stays =
-        |edit: &FileEdit| wanted.writes.edits.iter().any(|one| is_same_edit(one, edit)) && tells_its_opposite(edit) && !shares_key(edit);
+    // An edit that has found its own value has no inverse. Its repetition needs none.
+    let repeats_idle_edit =
+        |edit: &FileEdit| wanted.writes.edits.contains(edit) && !granted.undo.iter().any(|seen| is_same_place(seen, edit));
+    let stays = |edit: &FileEdit| {
+        let is_wanted = wanted.writes.edits.iter().any(|one| is_same_edit(one, edit));
+        is_wanted && (tells_its_opposite(edit) || repeats_idle_edit(edit)) && !shares_key(edit)
+    };
     let back = undo_part(granted, |file| !is_written(&file.path), |edit| !is_written(&edit.path) && !stays(edit))?;
     wanted.instead_of = (!back.is_empty()).then_some(back);
     Ok(wanted)

@@ -290,6 +290,17 @@ async fn a_round_does_not_wait_for_a_receiver_that_was_silent_in_the_sweep() {
 }
 
 #[tokio::test]
+async fn a_round_waits_only_once_for_a_receiver_that_fails_slowly() {
+    let program = Program::failing("", Fault::FailsAfter(4));
+    let outbox = Outbox::with(&program, &many("old", 5)).await;
+
+    outbox.hurry("first").await;
+    outbox.hurry("second").await;
+
+    assert_eq!(program.seconds(), 4);
+}
+
+#[tokio::test]
 async fn after_an_outage_the_oldest_event_arrives_first() {
     let ids = many("event", 7);
 

@@ -18,6 +18,8 @@ pub enum Fault {
     ClosesConnection,
     /// It accepts the event after this many seconds.
     Slow(u64),
+    /// 502 after this many seconds.
+    FailsAfter(u64),
 }
 
 #[derive(Clone)]
@@ -165,6 +167,10 @@ impl Program {
             Some(Fault::Status(status)) => (status, ""),
             Some(Fault::AsksToWait) => (503, "retry-after: 1\r\n"),
             Some(Fault::ClosesConnection) => return,
+            Some(Fault::FailsAfter(seconds)) => {
+                self.state().passed += Duration::from_secs(seconds);
+                (502, "")
+            }
             Some(Fault::Slow(_)) => {
                 self.state().hanging_calls += 1;
                 self.end_hanging_calls();

@@ -56,6 +56,7 @@ const LIST_FAILED_REVOKES: &str = sql!(
     WHERE o.status = {OperationStatus::Failed} AND o.action = {Action::Revoke} AND o.withdraw_requested_at IS NULL \
         AND p.closed_at IS NULL AND (o.updated_at + INTERVAL LEAST(POW(2, LEAST(r.retries, 9)), 360) MINUTE <= CURRENT_TIMESTAMP(6) \
             OR o.updated_at < (SELECT MAX(edited.due_at) FROM due_comparison edited WHERE edited.operation_id = o.operation_id) \
+            OR o.code = 'round_died' \
             OR o.code = 'pipeline_failed' \
                 AND EXISTS (SELECT 1 FROM merge_batch passed FORCE INDEX (idx_partition_created) \
                     WHERE passed.partition_key = o.partition_key AND passed.has_passed = 1 AND passed.created_at > last_failure.created_at) \

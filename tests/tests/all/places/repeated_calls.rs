@@ -416,3 +416,29 @@ async fn a_first_grant_needs_the_right_base_also_if_the_file_is_as_wanted() {
 
     assert!(refusal.starts_with("base_mismatch"), "{refusal}");
 }
+
+#[tokio::test]
+async fn a_revoke_still_deletes_the_own_file_after_a_repetition_with_an_old_base() {
+    let journey = Journey::new().await;
+    assert_eq!(answered(&journey, "first", whole_file(Some("reader"), None)).await, "MERGED");
+
+    assert_eq!(answered(&journey, "again", whole_file(Some("reader"), Some("old"))).await, "MERGED");
+
+    assert_eq!(answered(&journey, "last", json!({ "action": "revoke" })).await, "MERGED");
+    assert_eq!(journey.file_on_main(NOTES), None);
+}
+
+#[tokio::test]
+async fn a_grant_that_has_changed_nothing_can_be_repeated() {
+    const LIST: &str = "access/list.yaml";
+    let journey = Journey::new().await;
+    push(&journey, &[(LIST, "ann: admin\n")]).await;
+    let grant = json!({ "action": "grant", "change": { "edits": [{ "path": LIST, "at": ["ann"], "set": "admin" }] } });
+    for key in ["first", "again"] {
+        assert_eq!(answered(&journey, key, grant.clone()).await, "MERGED", "{key}");
+    }
+
+    push(&journey, &[(LIST, "ann: guest\n")]).await;
+    assert_eq!(answered(&journey, "reverted", grant).await, "MERGED");
+    assert_eq!(journey.file_on_main(LIST).as_deref(), Some("ann: admin"));
+}

@@ -114,9 +114,11 @@ async fn a_revoke_that_kills_its_round_waits_for_an_operator_with_its_alarm() {
     let _ = world.run(&begin_fail(batch, FailCause::Content)).await;
     let _ = world.run(&fail(batch, "settler")).await;
 
-    // The sweep's deletion of old data must leave the revoke too.
+    // The alarm does not wait for the pause of a retry. The sweep's deletion of old data must leave the revoke too.
     let (lines, _guard) = Lines::gathered();
-    for (sweeps, days, retried) in [(1, 1, 1), (2, 0, 0), (3, 1_000, 0)] {
+    journey.sweep().await;
+    assert_eq!(lines.alarms("access_not_revoked")[0]["operation"], json!(deadly));
+    for (sweeps, days, retried) in [(2, 1, 1), (3, 0, 0), (4, 1_000, 0)] {
         world.age(days).await;
         assert_eq!(journey.sweep().await["retried_revokes"], retried);
 

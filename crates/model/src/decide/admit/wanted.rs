@@ -35,7 +35,7 @@ pub fn base_repetition(writes: &mut Writes, granted: &GrantChange) {
         match (&file.base, &own.base) {
             // The caller's hash would turn a file of the access into one that no revoke deletes.
             (Some(Base::Sha256(_)), Some(Base::Written(before))) if Some(before) != own_blob.as_ref() => file.base.clone_from(&own.base),
-            (Some(Base::Sha256(_)), _) | (Some(Base::Absent), Some(Base::Sha256(_))) => {}
+            (Some(Base::Sha256(_) | Base::Absent), Some(Base::Sha256(_))) => {}
             _ => file.base = None,
         }
     }

@@ -8,7 +8,7 @@ use super::encrypted::encrypted;
 use super::{BaseFile, BaseFiles, Kind, at, difference, is_written, touched, written};
 use crate::ids::OperationId;
 use crate::paths;
-use crate::request::{Base, Change, FileChange};
+use crate::request::{Base, Change, FileChange, is_same};
 
 pub(super) type Misfit = (&'static str, String);
 
@@ -25,10 +25,10 @@ pub(super) fn misfit(change: &Change, base: &BaseFiles, allowed_prefixes: &[Stri
     obstructed(change, base).or_else(|| to_compare.find_map(|file| misplaced(file, at(base, &file.path))))
 }
 
-/// Whether the grant in force has the same file, and the branch still has it. A repeated grant then names the content from before.
+/// Whether the change repeats the grant in force, and the branch still has this file. Its `base` then names the content from before.
 fn is_still_granted(change: &Change, file: &FileChange, base: &BaseFiles) -> bool {
-    let Some(earlier) = change.as_grant().and_then(|grant| grant.earlier.as_ref()) else { return false };
-    let is_repeated = earlier.granted.writes.files.iter().any(|own| own.path == file.path && own.content == file.content);
+    let Some(grant) = change.as_grant() else { return false };
+    let is_repeated = grant.earlier.as_ref().is_some_and(|earlier| is_same(&earlier.granted, grant));
     is_repeated && matches!(file.base, Some(Base::Sha256(_))) && difference(file, at(base, &file.path)).is_none()
 }
 
