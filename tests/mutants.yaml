@@ -650,6 +650,20 @@
   replacement: "None::<&str>"
   killers: [http::batch::an_item_that_needs_a_forbidden_file_is_overtaken_too]
 
+- id: R-repeated-grant-bases
+  what: "a repeated grant does not take the file of its access for one that was there before"
+  file: shared/src/transactions/admit/checks/grant.rs
+  text: "base_repetition(&mut wanted.writes, granted);"
+  replacement: "base_repetition(&mut wanted.writes.clone(), granted);"
+  killers: [places::repeated_calls::a_revoke_still_deletes_the_own_file_after_a_repeated_change_of_the_access]
+
+- id: R-deadly-revoke-waits
+  what: "the sweep does not repeat a revoke that has ended the process"
+  file: functions/sweep/src/retries.rs
+  text: "if is_deadly {"
+  replacement: "if false {"
+  killers: [scenarios::deadly_requests::a_revoke_that_kills_its_round_waits_for_an_operator_with_its_alarm]
+
 - id: R-already-so-unseen
   what: "a grant that the reader does not follow is never already so"
   file: shared/src/transactions/admit/checks/grant.rs
@@ -2159,6 +2173,13 @@
   replacement: "LEFT JOIN merge_partition"
   killers: [values::recording::costly::moving::a_partition_leaves_them_on_its_branch_and_a_rename_keeps_them]
 
+- id: S-left-hold-of-request
+  what: "a release finds no hold on a branch that its partition has left"
+  statement: marks.read_holds_of_request
+  text: "STRAIGHT_JOIN merge_partition"
+  replacement: "LEFT JOIN merge_partition"
+  killers: [values::recording::costly::moving::a_partition_leaves_them_on_its_branch_and_a_rename_keeps_them]
+
 - id: R-waits-held-key
   what: "a change of a held key has a warning"
   file: shared/src/read/operate/waits.rs
@@ -2375,6 +2396,34 @@
   text: "verdict::obstacle(&marks, &all)"
   replacement: "verdict::obstacle(&marks, &[])"
   killers: [values::order::a_failed_or_rejected_request_does_not_wait_again_after_a_newer_value]
+
+- id: S-near-same-name
+  what: "a recovery reads the marks that have a name of its own places"
+  statement: marks.read_near
+  text: "NOT JSON_OVERLAPS(JSON_EXTRACT(mark.places, asked.path), asked.names)"
+  replacement: "mark.operation_id <> own.operation_id"
+  killers: [values::order::a_recovery_meets_each_newer_change_that_may_have_its_place]
+
+- id: S-near-shorter-place
+  what: "a recovery reads a mark if one of its places lacks the step"
+  statement: marks.read_near
+  text: "= JSON_LENGTH(mark.places)"
+  replacement: "> 0"
+  killers: [values::order::a_recovery_meets_each_newer_change_that_may_have_its_place]
+
+- id: S-near-item
+  what: "a recovery reads a mark that selects an item where the request has a key"
+  statement: marks.read_near
+  text: "LOCATE('{', JSON_EXTRACT(mark.places, asked.path)) = 0"
+  replacement: "TRUE"
+  killers: [values::order::a_recovery_meets_each_newer_change_that_may_have_its_place]
+
+- id: R-near-own-steps
+  what: "a step counts only if each place of the request has a name there"
+  file: shared/src/read/marks.rs
+  text: "names.len() == places.len()"
+  replacement: "true"
+  killers: [values::order::a_recovery_meets_each_newer_change_that_may_have_its_place]
 
 - id: R-order-proposal-age
   what: "an approved change is as old as its proposal"

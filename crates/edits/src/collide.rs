@@ -1,11 +1,14 @@
 //! Decides whether two edits of one file can be applied together.
 
+mod index;
+
 use serde_json::{Map, Value};
 
 use crate::documents::kind_and_name;
 use crate::names::{folded, same_name};
 use crate::number::written;
 use crate::{Action, Edit, Step, parts};
+pub use index::PlaceIndex;
 
 /// Whether two edits of one file touch the same place: the same key, the same entry of a list, or a place inside it.
 ///

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::{Step, parts};
 
 /// Format of a file.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Format {
     Yaml,

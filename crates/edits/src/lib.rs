@@ -63,7 +63,7 @@ mod verify;
 mod yaml;
 
 pub use advice::Advice;
-pub use collide::collide;
+pub use collide::{PlaceIndex, collide};
 pub use describe::{describe, place, value as in_words};
 pub use edit::{Action, Edit, Order, Step};
 pub use expand::{settings, unquoted};

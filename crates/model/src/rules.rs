@@ -1,5 +1,6 @@
 //! The rules of a partition: which callers may ask for what, and who must approve. All functions here are pure.
 
+mod by_target;
 mod closed_folders;
 mod gitea;
 mod groups;
@@ -106,6 +107,10 @@ pub struct Rule {
     pub mention: Vec<String>,
 }
 
+fn name_in_rules(target: &TargetKey) -> &str {
+    if is_no_target(target.as_str()) { NO_TARGET } else { target.as_str() }
+}
+
 fn only_self() -> Vec<Pattern> {
     vec![Pattern::new(SELF)]
 }
@@ -139,8 +144,7 @@ impl Rule {
     }
 
     pub fn has_target(&self, target: &TargetKey) -> bool {
-        let name = if is_no_target(target.as_str()) { NO_TARGET } else { target.as_str() };
-        Pattern::any_name(&self.targets, name)
+        Pattern::any_name(&self.targets, name_in_rules(target))
     }
 
     /// A rule for changes without `targets` is stored with the target of a change that names none.
@@ -214,7 +218,7 @@ impl Rules {
     }
 
     /// The rules for the accesses of this target. Their approvers are its owners.
-    pub fn for_accesses_of(&self, target: &TargetKey) -> Vec<&Rule> {
+    fn for_accesses_of(&self, target: &TargetKey) -> Vec<&Rule> {
         self.rules.iter().filter(|rule| rule.is_for_accesses() && rule.has_target(target)).collect()
     }
 

@@ -9,7 +9,7 @@ use syn::ext::IdentExt;
 use syn::{Data, DeriveInput, Error, Field, LitStr, Path, parse_macro_input};
 
 /// Reads each field from the column of its name. `#[mysql(…)]` on a field takes `rename = "column"`, and either `json` or
-/// `deserialize_with = "function"`.
+/// `deserialize_with = "function"`. With `skip`, the field has no column, and gets its default.
 #[proc_macro_derive(FromRow, attributes(mysql))]
 pub fn from_row(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
     let input = parse_macro_input!(input as DeriveInput);
@@ -36,6 +36,7 @@ fn implement(input: &DeriveInput) -> syn::Result<TokenStream> {
 enum Reader {
     Plain,
     Json,
+    Skipped,
     Function(Path),
 }
 
@@ -53,10 +54,12 @@ fn read_field(field: &Field) -> syn::Result<TokenStream> {
                 column = option.value()?.parse::<LitStr>()?.value();
             } else if option.path.is_ident("json") && !has_reader {
                 reader = Reader::Json;
+            } else if option.path.is_ident("skip") && !has_reader {
+                reader = Reader::Skipped;
             } else if option.path.is_ident("deserialize_with") && !has_reader {
                 reader = Reader::Function(option.value()?.parse::<LitStr>()?.parse()?);
             } else {
-                return Err(option.error("expected `rename`, and at most one of `json` and `deserialize_with`"));
+                return Err(option.error("expected `rename`, and at most one of `json`, `skip` and `deserialize_with`"));
             }
             Ok(())
         })?;
@@ -65,6 +68,7 @@ fn read_field(field: &Field) -> syn::Result<TokenStream> {
     Ok(match reader {
         Reader::Plain => quote! { #name: ::model::rows::take(row, #column)? },
         Reader::Json => quote! { #name: ::model::rows::take_json(row, #column)? },
+        Reader::Skipped => quote! { #name: ::std::default::Default::default() },
         Reader::Function(function) => quote! { #name: #function(::model::rows::take(row, #column)?).ok()? },
     })
 }

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use model::batch_step::BatchStep;
 use model::decide::settle::settlement::MEMBER_WITHDRAWN;
 use model::decide::values::order::verdict::held_by;
-use model::decide::values::order::{HELD, Mark, Stage};
+use model::decide::values::order::{HELD, Mark, MarkIndex, Stage};
 use model::ids::{BatchId, OperationId, PartitionKey};
 use model::state::{FailCause, Trigger};
 use shared::StoreError;
@@ -129,7 +129,7 @@ impl Relay {
         let members: Vec<&Mark> = all.iter().filter(|mark| mark.stage() == Stage::InBatch).collect();
         let (code, message) = if corrections::active(&self.store, partition).await?.is_some_and(|active| active.has_withdrawn_member) {
             (MEMBER_WITHDRAWN, "a request of the batch was withdrawn")
-        } else if held_by(&members, &all).is_some() {
+        } else if held_by(&members, MarkIndex::of(&all).over(&all)).is_some() {
             (HELD, "a place that the batch changes is now held")
         } else if self.is_awaited_by_hold(partition, batch, &members).await? {
             (HELD, "a hold lands first; the requests of this batch wait again")

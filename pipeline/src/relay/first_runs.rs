@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 
 use model::decide::values::changed::Landed;
-use model::decide::values::order::{Mark, Terms};
+use model::decide::values::order::{Mark, MarkIndex, Others, Terms};
 use model::ids::OperationId;
 use model::moment::Moment;
 use model::state::OperationStatus;
@@ -38,14 +38,16 @@ pub(super) async fn correct_ages(
     }
 
     let mut followed = Vec::new();
+    let mut index = MarkIndex::default();
     for build in &builds {
+        index.add_new(all);
         let chain = chains.get(&build.path).map(Vec::as_slice).unwrap_or_default();
-        let mut of_file: Vec<Mark> = all.iter().filter(|other| other.is_in_file_of(build)).cloned().collect();
+        let mut runs: Vec<Mark> = index.over(all).touching(build).into_iter().cloned().collect();
         for run in left.iter().filter(|run| chain.iter().any(|moved| moved.has_left_behind(run))) {
-            of_file.push(Mark { path: build.path.clone(), partition_key: build.partition_key.clone(), ..run.clone() });
+            runs.push(Mark { path: build.path.clone(), partition_key: build.partition_key.clone(), ..run.clone() });
         }
 
-        if build.older_age(&of_file).is_none() {
+        if build.older_age(&runs).is_none() {
             continue;
         }
 
@@ -53,11 +55,11 @@ pub(super) async fn correct_ages(
         if chain.iter().all(|moved| moved.from != build.path) {
             let departures = moves::from_paths(store, &project.path, &project.target_branch, &[build.path.as_str()].into()).await?;
             if let Some(last) = departures.iter().rfind(|moved| moved.is_sure()) {
-                of_file.retain(|run| !all.iter().any(|mark| mark.operation_id == run.operation_id && last.has_left_behind(mark)));
+                runs.retain(|run| !all.iter().any(|mark| mark.operation_id == run.operation_id && last.has_left_behind(mark)));
             }
         }
 
-        let Some((asked_at, head_sha)) = build.older_age(&of_file) else { continue };
+        let Some((asked_at, head_sha)) = build.older_age(&runs) else { continue };
         let aged = Mark { asked_at, head_sha, ..build.clone() };
         if !chain.is_empty() {
             followed.push(chain.iter().rev().cloned().collect());

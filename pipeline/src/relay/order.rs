@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use model::decide::claim::render::{Expelled, Members};
 use model::decide::values::changed::Landed;
 use model::decide::values::order::verdict::{Split, Verdict, has_skipped, held_by, held_in_words, landed_run};
-use model::decide::values::order::{CHANGED_BY_OTHERS, HELD, LANDED_BEFORE, LATE_SEQUENCE, Mark, PARTLY_LATE, Ruling, Stage};
+use model::decide::values::order::{
+    CHANGED_BY_OTHERS, HELD, Indexed, LANDED_BEFORE, LATE_SEQUENCE, Mark, MarkIndex, PARTLY_LATE, Ruling, Stage,
+};
 use model::ids::{BatchId, OperationId};
 use model::request::ChangedPlace;
 use model::request::{Base, Change, place_of};
@@ -66,18 +68,23 @@ impl Relay {
             history.follow(chain);
         }
         let removed = self.removed_values(project, &own).await?;
+        let mut by_member: BTreeMap<&OperationId, Vec<&Mark>> = BTreeMap::new();
+        for mark in own {
+            by_member.entry(&mark.operation_id).or_default().push(mark);
+        }
         // The commits since the oldest change also serve the later ones.
         let mut oldest_first = BTreeMap::new();
         for (operation, change) in members {
-            let marks: Vec<&Mark> = own.iter().copied().filter(|mark| mark.operation_id == *operation).collect();
+            let marks = by_member.remove(&*operation).unwrap_or_default();
             if let Some(first) = marks.first() {
                 oldest_first.insert((first.asked_at, operation.clone()), (change, marks));
             }
         }
+        let index = MarkIndex::of(&all);
         for ((_, operation), (change, marks)) in oldest_first {
-            match judged(&mut history, &marks, &all, &removed, change).await? {
+            match judged(&mut history, &marks, index.over(&all), &removed, change).await? {
                 // The branch has an older value, so the job must not be told that a later one stays.
-                Err((LANDED_BEFORE, _)) if self.has_lost_run(&marks, &all).await? => {
+                Err((LANDED_BEFORE, _)) if self.has_lost_run(&marks, index.over(&all)).await? => {
                     ordered.refused.push(Expelled { operation, code: MERGE_LOST, reason: cure(Action::Change).to_owned() });
                 }
                 Err((code, reason)) => ordered.refused.push(Expelled { operation, code, reason }),
@@ -143,7 +150,7 @@ impl Relay {
     }
 
     /// Whether a force-push has removed an earlier run of this job.
-    async fn has_lost_run(&self, own: &[&Mark], all: &[Mark]) -> Result<bool, EffectError> {
+    async fn has_lost_run(&self, own: &[&Mark], all: Indexed<'_, '_>) -> Result<bool, EffectError> {
         let mut batches = Vec::new();
         for mark in own {
             for place in mark.each_place() {
@@ -164,7 +171,7 @@ impl Relay {
 async fn judged(
     history: &mut History<'_>,
     own: &[&Mark],
-    all: &[Mark],
+    all: Indexed<'_, '_>,
     removed: &[Landed],
     change: &mut Change,
 ) -> Result<Result<Vec<Mark>, Refusal>, EffectError> {
@@ -229,7 +236,7 @@ fn with_places(change: &Change, is_wanted: impl Fn(&str, ChangedPlace<'_>) -> bo
 async fn changed_since_landing<'m>(
     history: &mut History<'_>,
     own: &[&'m Mark],
-    all: &[Mark],
+    all: Indexed<'_, '_>,
     change: &Change,
 ) -> Result<Vec<(&'m String, ChangedPlace<'m>)>, EffectError> {
     let mut changed = Vec::new();
@@ -250,7 +257,7 @@ async fn changed_since_landing<'m>(
 async fn refusal_as_late(
     history: &mut History<'_>,
     split: &Split<'_>,
-    all: &[Mark],
+    all: Indexed<'_, '_>,
     rest: &Change,
 ) -> Result<Option<Refusal>, EffectError> {
     let Some(first) = split.overtaken.first() else { return Ok(None) };

@@ -1,7 +1,8 @@
 //! The marks of changes, and the commits that Muster made.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
+use edits::Step;
 use model::decide::values::order::Mark;
 use model::ids::{BatchId, ClaimToken, OperationId, PartitionKey};
 use model::moment::Moment;
@@ -63,6 +64,19 @@ pub(crate) const READ_MARKS_BESIDE: &str = select_marks!(
     ""
 );
 
+/// As [`READ_MARKS_BESIDE`] for one request, without the marks that surely have other places. [`names_of_steps`] gives the second
+/// parameter. A mark is left out if all its places have a name at one of these steps, and none has a name of the request.
+pub(crate) const READ_MARKS_NEAR: &str = select_marks!(
+    "marks.read_near",
+    "place_mark own FORCE INDEX (PRIMARY) \
+    STRAIGHT_JOIN place_mark mark FORCE INDEX (uk_mark_position) ON mark.path = own.path AND mark.partition_key = own.partition_key",
+    " AND own.operation_id = ? \
+        AND (SELECT COUNT(*) FROM JSON_TABLE(?, '$[*]' COLUMNS (path {FILE_PATH} PATH '$.path', names JSON PATH '$.names')) AS asked \
+            WHERE NOT JSON_OVERLAPS(JSON_EXTRACT(mark.places, asked.path), asked.names) \
+                AND JSON_LENGTH(JSON_EXTRACT(mark.places, asked.path)) = JSON_LENGTH(mark.places) \
+                AND LOCATE('{', JSON_EXTRACT(mark.places, asked.path)) = 0) = 0"
+);
+
 const READ_MARKS_OF_BATCH: &str = select_marks!(
     "marks.read_of_batch",
     "(SELECT DISTINCT own.path, own.partition_key FROM merge_batch_request claimed FORCE INDEX (idx_batch) \
@@ -71,7 +85,7 @@ const READ_MARKS_OF_BATCH: &str = select_marks!(
     ""
 );
 
-const READ_MARKS_OF_IDS: &str = select_marks!(
+pub(crate) const READ_MARKS_OF_IDS: &str = select_marks!(
     "marks.read_of_ids",
     "JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS listed \
     STRAIGHT_JOIN place_mark mark FORCE INDEX (PRIMARY) ON mark.operation_id = listed.operation_id",
@@ -84,6 +98,13 @@ const READ_HOLDS: &str = select_marks!(
     "place_mark mark FORCE INDEX (idx_holds) \
     STRAIGHT_JOIN merge_partition settings FORCE INDEX (PRIMARY) ON settings.partition_key = mark.partition_key",
     " AND mark.holds = 1"
+);
+
+const READ_HOLDS_OF_REQUEST: &str = select_marks!(
+    "marks.read_holds_of_request",
+    "place_mark mark FORCE INDEX (PRIMARY) \
+    STRAIGHT_JOIN merge_partition settings FORCE INDEX (PRIMARY) ON settings.partition_key = mark.partition_key",
+    " AND mark.operation_id = ? AND mark.holds = 1"
 );
 
 const LIST_REPLACED: &str = "/* marks.list_replaced */ \
@@ -108,6 +129,34 @@ pub async fn of_batch(store: &Store, batch: BatchId) -> Result<Vec<Mark>, StoreE
 /// The marks of all requests in the files that these requests change.
 pub async fn beside(store: &Store, operations: &[&OperationId]) -> Result<Vec<Mark>, StoreError> {
     store.rows(READ_MARKS_BESIDE, (json!(operations).to_string(),)).await
+}
+
+/// The steps at which each place of these marks has a name: a key, or a text that selects an item. Each step has its path in the column
+/// `places`, and these names.
+pub(crate) fn names_of_steps(marks: &[Mark]) -> String {
+    let places: Vec<_> = marks.iter().flat_map(Mark::each_place).collect();
+    let mut steps: BTreeMap<String, Vec<&str>> = BTreeMap::new();
+    for (number, step) in places.iter().filter_map(|place| place.0).flat_map(|edit| edit.at.iter().enumerate()) {
+        match step {
+            Step::Key(key) => steps.entry(format!("$[*].at[{number}]")).or_default().push(key),
+            Step::Item(pairs) => {
+                for (key, value) in pairs.iter().filter(|(key, _)| is_word(key)) {
+                    steps.entry(format!("$[*].at[{number}].{key}")).or_default().extend(value.as_str());
+                }
+            }
+        }
+    }
+
+    // Servers may compare a text with escapes in different ways.
+    let is_plain = |name: &&str| name.bytes().all(|byte| byte.is_ascii_graphic() && !b"\"\\".contains(&byte));
+    steps.retain(|_, names| names.len() == places.len() && names.iter().all(is_plain));
+    let steps = steps.into_iter().map(|(path, names)| json!({ "path": path, "names": BTreeSet::from_iter(names) }));
+    json!(Vec::from_iter(steps)).to_string()
+}
+
+/// Whether a path of JSON can name this key without quotes.
+fn is_word(key: &str) -> bool {
+    (1..=64).contains(&key.len()) && key.bytes().all(|byte| byte.is_ascii_alphabetic())
 }
 
 /// The marks of these requests and proposals.
@@ -137,8 +186,15 @@ async fn without_secrets(store: &Store, mut marks: Vec<Mark>) -> Result<(Vec<Mar
 
 /// The holds in force, the oldest first.
 pub async fn holds(store: &Store) -> Result<Vec<Mark>, StoreError> {
-    let mut holds: Vec<Mark> = store.rows(READ_HOLDS, ()).await?;
+    in_force(store, store.rows(READ_HOLDS, ()).await?).await
+}
 
+/// The holds in force of one request, by their files.
+pub async fn holds_of(store: &Store, operation: &OperationId) -> Result<Vec<Mark>, StoreError> {
+    in_force(store, store.rows(READ_HOLDS_OF_REQUEST, (operation,)).await?).await
+}
+
+async fn in_force(store: &Store, mut holds: Vec<Mark>) -> Result<Vec<Mark>, StoreError> {
     // Only a FAILED hold depends on the other marks of its file.
     let failed: Vec<&OperationId> = holds.iter().filter(|hold| hold.is_failed_hold()).map(|hold| &hold.operation_id).collect();
     let others = if failed.is_empty() { Vec::new() } else { beside(store, &failed).await? };

@@ -163,7 +163,7 @@ impl<'c> Rights<'c> {
     /// The rules for the target that name the caller as an approver.
     fn approved_rules(&self, about: &About<'_>) -> Vec<&Rule> {
         let (Some(set), Some(target)) = (self.set_of(about), about.target) else { return Vec::new() };
-        set.rules.rules.iter().filter(|rule| rule.has_target(target) && rule.has_approver(self.identity)).collect()
+        set.rules_of(target).into_iter().filter(|rule| rule.has_approver(self.identity)).collect()
     }
 
     /// As at an admission, the first rule that fits decides. A break-glass request has its own first rule.

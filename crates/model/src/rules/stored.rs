@@ -1,9 +1,12 @@
 //! The rules of a partition, as Muster has last read them.
 
+use std::sync::OnceLock;
+
 use mysql_common::prelude::FromValue;
 use mysql_common::{FromValueError, Value};
 
-use super::{Rules, UNCONFIRMED_MAX_S};
+use super::by_target::ByTarget;
+use super::{Rule, Rules, UNCONFIRMED_MAX_S};
 use crate::ids::{PartitionKey, TargetKey};
 use crate::rows::FromRow;
 
@@ -27,9 +30,16 @@ pub struct RuleSet {
     /// As `NoteTargets` stores them.
     pub(super) targets: Option<String>,
     pub targets_source: Option<String>,
+    #[mysql(skip)]
+    by_target: OnceLock<ByTarget>,
 }
 
 impl RuleSet {
+    /// The rules that have this target, in their order.
+    pub fn rules_of(&self, target: &TargetKey) -> Vec<&Rule> {
+        self.by_target.get_or_init(|| ByTarget::of(&self.rules.rules)).find(&self.rules.rules, target)
+    }
+
     /// The branch has had no valid file yet, so the partition accepts no request.
     pub fn is_awaited(&self) -> bool {
         self.commit_sha.is_empty()

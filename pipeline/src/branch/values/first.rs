@@ -5,7 +5,7 @@ use std::time::Instant;
 
 use deploys::deployed;
 use deploys::recording::KEY_BYTES_MAX;
-use edits::Edit;
+use edits::{Edit, PlaceIndex};
 use model::decide::values::changed::Landed;
 use model::decide::values::changed::ValueChange;
 use model::decide::values::{Kept, found};
@@ -217,18 +217,44 @@ pub(super) async fn rows_of_commits(store: &Store, known: &Landed) -> Result<Opt
     Ok(is_of_commits.then(|| history.into_iter().map(|change| (change.batch_id, change.entry, change.number)).collect()))
 }
 
-/// Whether a request that changes this place has another name for a key that a commit has set last.
-fn is_renamed(known: &Landed, path: &str, key: &str, place: Option<&Edit>, old: &Kept) -> bool {
-    let is_other_name = known.operation_id.is_none() && known.path == path && known.key != key && matches!(old, Kept::Value(_));
-    is_other_name && place.is_some_and(|place| is_same_value(known, place))
+/// The keys under which requests have replaced single values, by their files.
+#[derive(Default)]
+struct RequestedKeys<'r>(BTreeMap<&'r str, KeysOfFile<'r>>);
+
+#[derive(Default)]
+struct KeysOfFile<'r> {
+    keys: Vec<(&'r str, &'r Edit)>,
+    by_place: PlaceIndex,
+    by_name: BTreeMap<String, Vec<usize>>,
+}
+
+impl<'r> RequestedKeys<'r> {
+    fn add(&mut self, path: &'r str, key: &'r str, place: Option<&'r Edit>, old: &Kept) {
+        let (Some(place), Kept::Value(_)) = (place, old) else { return };
+        let file = self.0.entry(path).or_default();
+        file.by_place.insert(file.keys.len(), Some(place));
+        file.by_name.entry(ChangedPlace(Some(place)).key()).or_default().push(file.keys.len());
+        file.keys.push((key, place));
+    }
+
+    /// Whether a commit has set this key last, and a request has another name for it.
+    fn rename(&self, known: &Landed) -> bool {
+        let (Some(file), None) = (self.0.get(known.path.as_str()), &known.operation_id) else { return false };
+        let near = file.by_place.near(known.place.as_ref()).chain(file.by_name.get(&known.key).into_iter().flatten().copied());
+        near.map(|number| file.keys[number]).any(|(key, place)| known.key != key && is_same_value(known, place))
+    }
 }
 
 /// Leaves out the keys that [`drop_renamed`] deletes if these changes are merged.
 pub(crate) async fn without_renamed(store: &Store, present: Vec<Landed>, changes: &[ValueChange]) -> Result<Vec<Landed>, StoreError> {
+    let mut requested = RequestedKeys::default();
+    for change in changes {
+        requested.add(&change.path, &change.key, change.place.as_ref(), &change.old);
+    }
+
     let mut staying = Vec::new();
     for known in present {
-        let has_other_name = changes.iter().any(|one| is_renamed(&known, &one.path, &one.key, one.place.as_ref(), &one.old));
-        if !has_other_name || rows_of_commits(store, &known).await?.is_none() {
+        if !requested.rename(&known) || rows_of_commits(store, &known).await?.is_none() {
             staying.push(known);
         }
     }
@@ -256,11 +282,13 @@ pub(in crate::branch) async fn drop_renamed(
     let Some(partition) = partitions.first() else { return Ok(()) };
     let paths: BTreeSet<&str> = files.iter().map(String::as_str).collect();
     let present = Present::in_files(store, &partition.key, &paths).await?;
-    let requested: Vec<&Landed> = present.iter().filter(|key| key.operation_id.is_some()).collect();
+    let mut requested = RequestedKeys::default();
+    for key in present.iter().filter(|key| key.operation_id.is_some()) {
+        requested.add(&key.path, &key.key, key.place.as_ref(), &key.old);
+    }
     let mut replaced = BTreeSet::new();
     for known in &present {
-        let has_other_name = requested.iter().any(|key| is_renamed(known, &key.path, &key.key, key.place.as_ref(), &key.old));
-        if has_other_name {
+        if requested.rename(known) {
             replaced.extend(rows_of_commits(store, known).await?.unwrap_or_default());
         }
     }

@@ -1,10 +1,10 @@
 //! What a request changes, as `old → new` in one cell of a table.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use deploys::layout::ServiceLayout;
 use deploys::summary::summary;
-use edits::{Action, in_words};
+use edits::{Action, Format, Parsed, in_words};
 use model::access_layout::AccessLayout;
 use model::access_layout::attributes::attributes;
 use model::decide::claim::render::Members;
@@ -24,8 +24,10 @@ use super::code;
 
 /// Most places of one request that are listed. The rest is counted.
 const NAMED_MAX: usize = 12;
-/// Each old value costs one reading of its file. After this many bytes, a description shows only the new values.
+/// After it has parsed this many bytes, a description shows only the new values of the files that it has not kept.
 const READ_BYTES_MAX: usize = 16 * 1024 * 1024;
+/// Parsed files take much memory, so it keeps only this many bytes of them, or one file.
+const KEPT_BYTES_MAX: usize = 1024 * 1024;
 
 const STAYS: &str = "(already so)";
 
@@ -51,11 +53,13 @@ pub(in crate::relay) struct Values<'b> {
     secrets: &'b SecretFiles,
     services: Option<&'b ServiceLayout>,
     read_bytes: usize,
+    kept: HashMap<(String, Option<Format>), Parsed>,
+    kept_bytes: usize,
 }
 
 impl<'b> Values<'b> {
     pub fn new(layout: &'b AccessLayout, base: &'b BaseFiles, secrets: &'b SecretFiles, services: Option<&'b ServiceLayout>) -> Self {
-        Self { layout, base, secrets, services, read_bytes: 0 }
+        Self { layout, base, secrets, services, read_bytes: 0, kept: HashMap::new(), kept_bytes: 0 }
     }
 
     /// `effective`: the part of the change that changes a file.
@@ -106,13 +110,26 @@ impl<'b> Values<'b> {
     fn old(&mut self, file: &FileEdit) -> Option<String> {
         let Some(found) = self.base.get(&file.path) else { return Some(NO_VALUE.to_owned()) };
         let text = found.text.as_ref()?.as_ref().ok()?;
-        if self.read_bytes + text.len() > READ_BYTES_MAX {
-            return None;
-        }
-        self.read_bytes += text.len();
-        let value = edits::value_at(&file.path, text, &file.edit).ok()?;
+        let value = self.parsed(file, text.len())?.value_at(&file.path, text, &file.edit).ok()?;
         let value = value.map(|value| shown(&file.edit.at, &value, self.secrets.in_file(&file.path, &file.edit)));
         Some(value.map_or_else(|| NO_VALUE.to_owned(), |value| in_words(&value)))
+    }
+
+    /// The reader of a file with so many bytes. `None`: the description has parsed enough.
+    fn parsed(&mut self, file: &FileEdit, bytes: usize) -> Option<&mut Parsed> {
+        let key = (file.path.clone(), file.edit.format);
+        if !self.kept.contains_key(&key) {
+            if self.read_bytes + bytes > READ_BYTES_MAX {
+                return None;
+            }
+            if self.kept_bytes + bytes > KEPT_BYTES_MAX {
+                self.kept.clear();
+                self.kept_bytes = 0;
+            }
+            self.read_bytes += bytes;
+            self.kept_bytes += bytes;
+        }
+        Some(self.kept.entry(key).or_default())
     }
 
     pub fn roles(&self, one: &Requested, grant: &GrantChange) -> String {

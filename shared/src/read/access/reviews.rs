@@ -43,9 +43,9 @@ pub struct Reviewed {
 impl Reviewed {
     /// `None`: no rule asks for reviews of this target. Of several rules, the one with the shortest time counts.
     pub fn of(set: &RuleSet, target: &TargetKey) -> Option<Self> {
-        let rules = set.rules.rules.iter().filter(|rule| rule.has_target(target));
-        let (every, rule) = rules.filter_map(|rule| Some((rule.review_every?, rule))).min_by_key(|(every, _)| *every)?;
-        let of_owners = set.rules.for_accesses_of(target);
+        let rules = set.rules_of(target);
+        let (every, rule) = rules.iter().filter_map(|rule| Some((rule.review_every?, rule))).min_by_key(|(every, _)| *every)?;
+        let of_owners = Vec::from_iter(rules.iter().filter(|rule| rule.is_for_accesses()));
         let owners = distinct(of_owners.iter().flat_map(|rule| &rule.approvers)).into_iter().cloned().collect();
         let groups = of_owners.iter().flat_map(|rule| &rule.approver_groups).cloned().collect();
         Some(Self { target: target.clone(), partition: set.partition.clone(), every, within: rule.decide_within(), owners, groups })

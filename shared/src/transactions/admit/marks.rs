@@ -11,7 +11,7 @@ use model::decide::admit::route::Sibling;
 use model::decide::values;
 use model::decide::values::order::replacing::{self, Replaced};
 use model::decide::values::order::verdict::{Split, Verdict, held_by, held_in_words, landed_run};
-use model::decide::values::order::{Mark, Ruling, Stage, Terms};
+use model::decide::values::order::{Indexed, Mark, MarkIndex, Others, Ruling, Stage, Terms};
 use model::ids::{OperationId, ProposalId};
 use model::moment::Moment;
 use model::request::blob_id;
@@ -32,6 +32,7 @@ const MINUTE_US: i64 = 60_000_000;
 #[derive(Debug, Default)]
 pub(super) struct Marks {
     all: Vec<Mark>,
+    index: MarkIndex,
     stored: usize,
     numbers: Numbers,
     continued: Option<Continued>,
@@ -67,7 +68,11 @@ pub(super) fn read(trip: &mut Trip, members: &[Member]) -> Option<RowsOf<Mark>> 
 
 impl Marks {
     pub fn of(all: Vec<Mark>, numbers: Numbers) -> Self {
-        Self { stored: all.len(), all, numbers, ..Self::default() }
+        Self { stored: all.len(), index: MarkIndex::of(&all), all, numbers, ..Self::default() }
+    }
+
+    fn indexed(&self) -> Indexed<'_, '_> {
+        self.index.over(&self.all)
     }
 
     /// Ends that proposal or replaced request in the marks that were read, because the member continues it.
@@ -166,7 +171,7 @@ impl Marks {
         };
         (mark.asked_at, mark.head_sha) = match earlier {
             Some(earlier) => earlier.first_run(&self.all),
-            None => mark.first_run(&self.all),
+            None => mark.first_run(self.indexed()),
         };
     }
 
@@ -180,37 +185,37 @@ impl Marks {
             return Ok(());
         }
         let own: Vec<&Mark> = drafts.iter().collect();
-        if let Some(hold) = held_by(&own, &self.all) {
+        if let Some(hold) = held_by(&own, self.indexed()) {
             return Err(AdmitOutcome::PlaceHeld { operation: hold.operation_id.clone(), hold: held_in_words(&own, hold) });
         }
-        let landed = Split::by_rulings(&own, &self.all, &[Ruling::Late]);
+        let landed = Split::by_rulings(&own, self.indexed(), &[Ruling::Late]);
         if landed.verdict() != Verdict::Lands {
             return Err(late(&landed, LaterValues::Merged));
         }
-        let proposed = Split::by_rulings(&own, &self.all, &[Ruling::BehindProposal]);
+        let proposed = Split::by_rulings(&own, self.indexed(), &[Ruling::BehindProposal]);
         let has_same_pair = proposed.overtaken.iter().any(|one| one.by.has_pair_of(one.own));
         if let Some(newer) = proposed.overtaken.first()
             && (has_same_pair || proposed.verdict() == Verdict::Late)
         {
             return Err(AdmitOutcome::ProposalOpen { proposal: Some(ProposalId::from(&newer.by.operation_id)) });
         }
-        let underway = Split::by_rulings(&own, &self.all, &[Ruling::Late, Ruling::Behind]);
+        let underway = Split::by_rulings(&own, self.indexed(), &[Ruling::Late, Ruling::Behind]);
         let waits_in_turn = member.request.order.wait_in_turn || self.continued.is_some();
         if underway.verdict() == Verdict::Late {
             return if waits_in_turn { Ok(()) } else { Err(late(&underway, LaterValues::Underway)) };
         }
         // A retry of a job that has landed on all these places is admitted. The round decides, because it can read the present values.
-        if underway.are_all_covered() && underway.free.iter().all(|(mark, place)| landed_run(mark, *place, &self.all).is_some()) {
+        if underway.are_all_covered() && underway.free.iter().all(|(mark, place)| landed_run(mark, *place, self.indexed()).is_some()) {
             return Ok(());
         }
-        let met: Vec<&Mark> = self.all.iter().filter(|mark| drafts.iter().any(|draft| draft.touches(mark))).collect();
+        let met: Vec<&Mark> = drafts.iter().flat_map(|draft| self.indexed().touching(draft)).collect();
         self.numbers.check(&member.request, waits_in_turn, underway.without_value(), &met)
     }
 
     /// A new hold passes other holds. In a partition without rules, it passes only those that its caller may also end.
     pub fn check_holds_of_others(&self, drafts: &[Mark], rights: &Rights<'_>) -> Result<(), AdmitOutcome> {
         let own: Vec<&Mark> = drafts.iter().filter(|draft| draft.holds).collect();
-        let met = self.all.iter().filter(|other| own.iter().any(|draft| draft.touches(other)) && other.is_hold_in_force(&self.all));
+        let met = own.iter().flat_map(|draft| self.indexed().touching(draft)).filter(|other| other.is_hold_in_force(&self.all));
         match met.filter(|hold| !rights.may(Act::EndHold, &About::hold(hold))).max_by_key(|hold| hold.created_at) {
             Some(hold) => Err(AdmitOutcome::PlaceHeld { operation: hold.operation_id.clone(), hold: held_in_words(&own, hold) }),
             None => Ok(()),
@@ -219,7 +224,7 @@ impl Marks {
 
     /// Ends the proposals that the change replaces or holds, and returns one mark of each with the ruling.
     pub fn end_proposals(&mut self, drafts: &[Mark]) -> Vec<(Mark, Ruling)> {
-        let ended = replacing::proposals(&Vec::from_iter(drafts), &self.all);
+        let ended = replacing::proposals(&Vec::from_iter(drafts), self.indexed());
         let ended: Vec<(Mark, Ruling)> = ended.into_iter().map(|(mark, ruling)| (mark.clone(), ruling)).collect();
         for (proposal, _) in &ended {
             self.end_proposal(&ProposalId::from(&proposal.operation_id));
@@ -235,12 +240,14 @@ impl Marks {
 
     pub fn add_proposal(&mut self, drafts: Vec<Mark>) {
         self.all.extend(drafts);
+        self.index.add_new(&self.all);
     }
 
     /// Adds the marks of an admitted change, and closes the requests that it replaces. If a change without a number replaces build 5,
     /// it inherits the number 5.
     pub fn add_request(&mut self, mut drafts: Vec<Mark>, member: &Member) -> Option<Position> {
-        let replaced = if self.is_sent_again() { Vec::new() } else { replacing::requests(&Vec::from_iter(&drafts), &self.all) };
+        let others = self.index.over(&self.all);
+        let replaced = if self.is_sent_again() { Vec::new() } else { replacing::requests(&Vec::from_iter(&drafts), others) };
         let waiting = || replaced.iter().flat_map(|one| &one.marks).filter(|old| old.stage() == Stage::Waiting);
         let first = drafts.first()?;
         let position = Position {
@@ -267,6 +274,7 @@ impl Marks {
         }
         self.numbers.add(member);
         self.all.extend(drafts);
+        self.index.add_new(&self.all);
         Some(position)
     }
 

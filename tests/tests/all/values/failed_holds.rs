@@ -28,7 +28,15 @@ async fn release(world: &World, operation: &OperationId) {
 }
 
 async fn holds(world: &World) -> Vec<OperationId> {
-    marks::holds(&world.store()).await.expect("an answer").into_iter().map(|hold| hold.operation_id).collect()
+    let store = world.store();
+    let all: Vec<OperationId> = marks::holds(&store).await.expect("an answer").into_iter().map(|hold| hold.operation_id).collect();
+
+    // A release reads the holds of only one request.
+    for request in world.rows::<OperationId>("SELECT operation_id FROM operation", ()).await {
+        let own = marks::holds_of(&store, &request).await.expect("an answer");
+        assert_eq!(own.len(), all.iter().filter(|id| **id == request).count(), "{request}");
+    }
+    all
 }
 
 async fn view(world: &World, operation: &OperationId) -> requests::RequestView {

@@ -4,7 +4,7 @@ use model::request::{Change, Request};
 use model::state::{Action, FailCause};
 use muster_tests::probes::{At, Pause};
 use muster_tests::*;
-use serde_json::json;
+use serde_json::{Value, json};
 use shared::transactions::claim::ClaimOutcome;
 use shared::transactions::settle::recover::{RecoverOutcome, RecoverTo};
 
@@ -66,6 +66,53 @@ async fn a_request_waits_again_after_older_values_and_newer_ones_of_other_places
         assert_eq!(world.run(&recovery(&world, &older, RecoverTo::Waiting).await).await, RecoverOutcome::Recovered);
         assert_eq!([merged(&world).await, merged(&world).await], [[older], [waiting]]);
         world.assert_invariants().await;
+    }
+}
+
+/// A change of these places in the file of the shop. `null` stands for the whole file.
+fn of_places(by: &str, places: &Value) -> Request {
+    let edit = |at: &Value| json!({ "path": super::SHOP, "at": at, "set": by });
+    let change = match places.as_array() {
+        Some(places) => json!({ "edits": places.iter().map(edit).collect::<Value>() }),
+        None => json!({ "files": [{ "path": super::SHOP, "content": "tag: v2", "base": "0".repeat(64) }] }),
+    };
+    request(&json!({ "subject_id": by, "target_key": "production", "action": "change", "change": change }))
+}
+
+#[tokio::test]
+async fn a_recovery_meets_each_newer_change_that_may_have_its_place() {
+    let pairs = [
+        json!([[["shop", "tag"]], [["shop", "tag"]]]),
+        json!([[["shop", "tag"]], [["shop"], ["kiosk", "size"]]]),
+        json!([[["shop", "tag"]], null]),
+        json!([[["images", "shop"]], [["images", { "name": "kiosk" }, "tag"]]]),
+        json!([[["images", { "name": "shop" }, "tag"]], [["images", { "name": "shop" }, "tag"]]]),
+        json!([[["images", { "name": "shop" }, "tag"]], [["images", { "id": 7 }, "tag"]]]),
+        json!([[["a \"b\" é", { "x.y": "z" }, "tag"]], [["a \"b\" é", { "x.y": "z" }, "tag"]]]),
+    ];
+    for (first, second) in pairs.iter().flat_map(|pair| [(&pair[0], &pair[1]), (&pair[1], &pair[0])]) {
+        let world = World::new().await;
+        let older = failed(&world, of_places("older", first), FailCause::Rejected).await;
+        let by = world.admitted(of_places("newer", second)).await;
+        merged(&world).await;
+        let outcome = world.run(&recovery(&world, &older, RecoverTo::Waiting).await).await;
+        assert_eq!(outcome, RecoverOutcome::Outdated { by }, "{first} {second}");
+    }
+}
+
+#[tokio::test]
+async fn a_recovery_reads_no_mark_of_other_keys_or_items() {
+    let pairs = [
+        json!([[["apps", "shop", "tag"], ["apps", "shop", "size"]], [["apps", "kiosk", "tag"], ["apps", "ledger"]]]),
+        json!([[["images", { "name": "shop" }, "tag"]], [["images", { "name": "kiosk" }, "tag"]]]),
+    ];
+    for pair in pairs {
+        let world = World::new().await;
+        let older = failed(&world, of_places("older", &pair[0]), FailCause::Rejected).await;
+        let newer = world.admitted(of_places("newer", &pair[1])).await;
+        merged(&world).await;
+        world.sql("UPDATE place_mark SET terms = 'unreadable' WHERE operation_id = ?", (&newer,)).await;
+        assert_eq!(world.run(&recovery(&world, &older, RecoverTo::Waiting).await).await, RecoverOutcome::Recovered, "{pair}");
     }
 }
 

@@ -2,8 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use edits::{Action, Edit, Step, collide, folded};
-use serde_json::Value;
+use edits::{Edit, PlaceIndex, collide};
 
 use crate::paths::PathSet;
 use crate::request::Touched;
@@ -37,81 +36,29 @@ impl Reserved {
     }
 }
 
-/// Places in one file. Entries of one list are found by their text, so that a thousand entries do not need a million comparisons.
+/// Places in one file.
 #[derive(Debug, Default)]
 struct Places {
-    lists: BTreeMap<String, List>,
-    others: Vec<Edit>,
-}
-
-/// Entries of one list that are named in the same way.
-#[derive(Debug)]
-struct List {
-    /// One of the entries. Whether another place touches the list does not depend on the entry.
-    one: Edit,
-    /// By their names without letter case.
-    entries: BTreeMap<String, Vec<Name>>,
     edits: Vec<Edit>,
-}
-
-/// Name of an entry, as JSON, and whether letter case is ignored.
-#[derive(Debug, PartialEq, Eq)]
-struct Name {
-    text: String,
-    any_case: bool,
-}
-
-impl List {
-    fn has(&self, folded: &str, name: &Name) -> bool {
-        let known = self.entries.get(folded).map(Vec::as_slice).unwrap_or_default();
-        known.iter().any(|known| known.any_case || name.any_case || known.text == name.text)
-    }
+    index: PlaceIndex,
 }
 
 impl Places {
     fn touches(&self, edit: &Edit) -> bool {
-        if self.others.iter().any(|other| collide(other, edit)) {
-            return true;
-        }
-        match entry(edit) {
-            Some((list, folded, name)) => {
-                self.lists.iter().any(|(key, known)| if *key == list { known.has(&folded, &name) } else { collide(&known.one, edit) })
-            }
-            None => self.lists.values().any(|known| known.edits.iter().any(|one| collide(one, edit))),
-        }
+        self.index.near(Some(edit)).any(|number| collide(&self.edits[number], edit))
     }
 
     fn insert(&mut self, edit: &Edit) {
-        let Some((list, folded, name)) = entry(edit) else { return self.others.push(edit.clone()) };
-        let list = self.lists.entry(list).or_insert_with(|| List { one: edit.clone(), entries: BTreeMap::new(), edits: Vec::new() });
-        let names = list.entries.entry(folded).or_default();
-        if !names.contains(&name) {
-            names.push(name);
-            list.edits.push(edit.clone());
-        }
+        self.index.insert(self.edits.len(), Some(edit));
+        self.edits.push(edit.clone());
     }
-}
-
-/// A key for the list and for the way in which its entries are named, and the name of this entry: without letter case, and as written.
-/// `None`: only [`collide`] can compare this edit.
-fn entry(edit: &Edit) -> Option<(String, String, Name)> {
-    let (Action::Add { value, by } | Action::Remove { value, by }) = &edit.action else { return None };
-    let is_plain = edit.document.is_none() && edit.named.is_none() && edit.at.iter().all(|step| matches!(step, Step::Key(_)));
-    let name = match (by, value) {
-        (Some(key), Value::Object(pairs)) => pairs.get(key)?,
-        (None, Value::Object(_)) | (Some(_), _) => return None,
-        (None, other) => other,
-    };
-    let text = name.to_string();
-    let folded = name.as_str().map_or_else(|| text.clone(), |name| Value::from(folded(name)).to_string());
-    is_plain.then(|| (serde_json::json!([edit.at, by]).to_string(), folded, Name { text, any_case: edit.any_case }))
 }
 
 #[cfg(test)]
 mod tests {
     #![allow(clippy::unwrap_used)]
     use super::*;
-    use serde_json::json;
+    use serde_json::{Value, json};
 
     #[test]
     fn a_name_in_any_case_touches_an_item_with_another_spelling() {

@@ -12,12 +12,14 @@
 //! it may land, [`replacing`] which changes it replaces, and [`retention`] which marks no rule needs any more.
 
 mod holds;
+mod index;
 mod mark;
 mod places;
 pub mod replacing;
 pub mod retention;
 pub mod verdict;
 
+pub use index::{Indexed, MarkIndex, Others};
 pub use mark::{Mark, Meeting};
 pub use places::Terms;
 

@@ -6,6 +6,7 @@ use api::holds::{Hold, Holds};
 use deploys::summary::name_of_keys;
 use http::{Response, StatusCode};
 use model::decide::values::order::Mark;
+use model::ids::OperationId;
 use model::request::check_reason;
 use pipeline::service_layouts::ServiceLayouts;
 use shared::read::marks;
@@ -56,8 +57,8 @@ pub(crate) async fn release(state: &AdmitState, caller: &Caller, id: &str, reque
     let reason = query.optional("reason", |text| check_reason("it", text).map(|()| text.to_owned()));
     query.end()?;
     let sight = Sight::of(state, caller).await?;
-    let mut holds = marks::holds(&state.store).await.map_err(problems::store)?;
-    holds.retain(|hold| hold.operation_id.as_str() == id);
+    let Ok(operation) = OperationId::parse(id) else { return Err(problems::not_found("such hold")) };
+    let holds = marks::holds_of(&state.store, &operation).await.map_err(problems::store)?;
     let first = match holds.first() {
         Some(first) if holds.iter().all(|hold| sight.may(Act::ReadHold, &About::hold(hold))) => first,
         _ => return Err(problems::not_found("such hold")),
@@ -80,7 +81,7 @@ pub(crate) async fn release(state: &AdmitState, caller: &Caller, id: &str, reque
     for (shown, hold) in released.iter_mut().zip(&holds) {
         shown.overrides = kept_overrides(&state.store, &sight, hold).await.map_err(problems::store)?;
     }
-    let transaction = ReleaseHold { operation: first.operation_id.clone(), actor: caller.principal.clone(), reason };
+    let transaction = ReleaseHold { operation, actor: caller.principal.clone(), reason };
     caller.run(state, &transaction).await?;
     answer::json(StatusCode::OK, &Holds { holds: released })
 }

@@ -15,7 +15,7 @@ use serde_json::json;
 use super::Known;
 use crate::error::StoreError;
 use crate::read::claim::waiting::{Rows, touched_of};
-use crate::read::marks::READ_MARKS_BESIDE;
+use crate::read::marks::{READ_MARKS_NEAR, READ_MARKS_OF_IDS, names_of_steps};
 use crate::sql::sql;
 
 const READ_OWN_PLACES: &str = "/* recover.read_own_places */ SELECT path, places FROM request_path WHERE operation_id = ?";
@@ -77,7 +77,8 @@ pub(super) async fn obstacle<R: Rows + Send>(
         rows.read::<(i64,)>(LOCK_GATE, (&known.partition,).into()).await?;
     }
     if known.action == Action::Change {
-        let all: Vec<Mark> = rows.read(READ_MARKS_BESIDE, (json!([operation]).to_string(),).into()).await?;
+        let stored: Vec<Mark> = rows.read(READ_MARKS_OF_IDS, (json!([operation]).to_string(),).into()).await?;
+        let all: Vec<Mark> = rows.read(READ_MARKS_NEAR, (operation, names_of_steps(&stored)).into()).await?;
         let marks: Vec<&Mark> = all.iter().filter(|mark| mark.operation_id == *operation).collect();
         if let Some(later) = verdict::obstacle(&marks, &all) {
             let by = later.operation_id.clone();

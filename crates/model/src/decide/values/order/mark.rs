@@ -7,7 +7,7 @@ use mysql_common::prelude::FromValue;
 use mysql_common::{Deserialized, FromValueError, Value};
 
 use super::places::PlaceTerms;
-use super::{Facts, Kind, Order, Ruling, Stage, Terms, judge};
+use super::{Facts, Kind, Order, Others, Ruling, Stage, Terms, judge};
 use crate::decide::values::Kept;
 use crate::decide::values::changed::Landed;
 use crate::ids::{BatchId, OperationId, PartitionKey, Principal, SubjectId, TargetKey};
@@ -205,7 +205,7 @@ impl Mark {
     }
 
     /// Judges this change against each other change of one of its places.
-    pub fn meetings_on<'m>(&self, place: ChangedPlace<'_>, all: &'m [Self]) -> Vec<Meeting<'m>> {
+    pub fn meetings_on<'m>(&self, place: ChangedPlace<'_>, all: impl Others<'m>) -> Vec<Meeting<'m>> {
         let is_there = |other: &&Self| {
             if !self.is_in_file_of(other) || other.operation_id == self.operation_id {
                 return false;
@@ -214,11 +214,11 @@ impl Mark {
             let is_numbered = self.own_sequence().is_some() && other.sequence.is_some() && self.shares_numbers_with(other);
             other.places_with_terms().any(|(theirs, terms)| theirs.touches(place) && (is_numbered || !terms.is_skipped))
         };
-        let others: Vec<&Self> = all.iter().filter(is_there).collect();
+        let others: Vec<&Self> = all.near(&self.path, [place]).into_iter().filter(is_there).collect();
         let has_landed = others.iter().any(|run| run.stage() == Stage::Landed && self.is_same_job(run));
         let meet = |other: &'m Self| {
             let order = if has_landed { self.order_after_landing(other) } else { self.order_of(other) };
-            let is_held = other.is_hold_in_force(all) && !self.holds;
+            let is_held = other.is_hold_in_force(all.all()) && !self.holds;
             let repeats_hold = self.holds && other.began_as_hold && self.terms.digest == other.terms.digest;
             Meeting { other, order, ruling: judge(Facts { kind: self.kind(), stage: other.stage(), order, is_held, repeats_hold }) }
         };
@@ -226,16 +226,17 @@ impl Mark {
     }
 
     /// As [`Self::meetings_on`], for all its places.
-    pub fn meetings<'m>(&self, all: &'m [Self]) -> Vec<Meeting<'m>> {
+    pub fn meetings<'m>(&self, all: impl Others<'m>) -> Vec<Meeting<'m>> {
         self.each_place().flat_map(|place| self.meetings_on(place, all)).collect()
     }
 
     /// The earlier changes of these places with the same number. With `overwrite`, the change counts as a first run, so there are none.
-    fn earlier_runs<'m>(&self, all: &'m [Self]) -> Vec<&'m Self> {
+    fn earlier_runs<'m>(&self, all: impl Others<'m>) -> Vec<&'m Self> {
         if self.overwrites || self.own_sequence().is_none() {
             return Vec::new();
         }
-        all.iter().filter(|run| run.created_at < self.created_at && self.is_same_job(run) && self.touches(run)).collect()
+        let near = all.near(&self.path, self.each_place()).into_iter();
+        near.filter(|run| run.created_at < self.created_at && self.is_same_job(run) && self.touches(run)).collect()
     }
 
     /// Whether the change did not fit its file. A person may repair the file and retry the job, so that commit must not reject the
@@ -248,7 +249,7 @@ impl Mark {
     ///
     /// The head is that of the first run after build 5 last landed. So a manual commit between two runs rejects the second one. A change of
     /// a whole file keeps its own head, because its `base` detects such a commit.
-    pub fn first_run(&self, all: &[Self]) -> (Moment, Option<String>) {
+    pub fn first_run<'m>(&self, all: impl Others<'m>) -> (Moment, Option<String>) {
         let runs = self.earlier_runs(all);
         let asked_at = runs.iter().map(|run| run.asked_at).fold(self.asked_at, Moment::min);
         let landed_at = runs.iter().filter(|run| run.stage() == Stage::Landed).map(|run| run.created_at).max();

@@ -6,7 +6,7 @@ use edits::{Action, Edit, collide, is_single};
 use serde_json::Value;
 
 use super::places::PlaceTerms;
-use super::{Mark, Order, Ruling, Stage};
+use super::{Mark, MarkIndex, Order, Others, Ruling, Stage};
 use crate::ids::OperationId;
 use crate::request::{Change, ChangedPlace};
 use crate::state::OperationStatus;
@@ -90,7 +90,7 @@ fn sets_unexpected_value(older: &Edit, later: &Edit) -> bool {
 
 /// The rulings about each change that the new one meets. If a place has a still later value, the new change may skip the place, so it
 /// replaces no request there. It replaces a proposal only if that later value would make the proposal late too.
-fn rulings<'m>(new: &[&Mark], all: &'m [Mark]) -> BTreeMap<&'m OperationId, Vec<Ruling>> {
+fn rulings<'m>(new: &[&Mark], all: impl Others<'m>) -> BTreeMap<&'m OperationId, Vec<Ruling>> {
     let mut rulings: BTreeMap<_, Vec<Ruling>> = BTreeMap::new();
     for meetings in new.iter().flat_map(|mark| mark.each_place().map(|place| mark.meetings_on(place, all))) {
         let later = meetings.iter().filter(|met| matches!(met.ruling, Ruling::Late | Ruling::Behind));
@@ -119,7 +119,7 @@ pub struct Replaced<'m> {
 
 /// The requests of the same subject and target that the new change closes. An older request stays open if a later open request
 /// may depend on its result.
-pub fn requests<'m>(new: &[&Mark], all: &'m [Mark]) -> Vec<Replaced<'m>> {
+pub fn requests<'m>(new: &[&Mark], all: impl Others<'m>) -> Vec<Replaced<'m>> {
     let rulings = rulings(new, all);
     if !rulings.values().flatten().any(|ruling| matches!(ruling, Ruling::Replaces | Ruling::Closes)) {
         return Vec::new();
@@ -130,7 +130,7 @@ pub fn requests<'m>(new: &[&Mark], all: &'m [Mark]) -> Vec<Replaced<'m>> {
     };
     let mut replaced = Vec::new();
     let mut staying: Vec<Marked<'m>> = Vec::new();
-    for older in by_change(all.iter().filter(is_open).filter(is_beside)).into_iter().rev() {
+    for older in by_change(all.all().iter().filter(is_open).filter(is_beside)).into_iter().rev() {
         let is_always = |wanted| rulings.get(&older[0].operation_id).is_some_and(|all| all.iter().all(|ruling| *ruling == wanted));
         let may_go = is_always(Ruling::Replaces) || is_always(Ruling::Closes);
         if may_go && has_same_result(new, &older) && !staying.iter().any(|later| may_need(later, &older)) {
@@ -146,9 +146,10 @@ pub fn requests<'m>(new: &[&Mark], all: &'m [Mark]) -> Vec<Replaced<'m>> {
 /// The waiting requests that other waiting requests replace, each with its successor. An admission leaves such a request, if it is in a
 /// batch at that time.
 pub fn waiting(all: &[Mark]) -> Vec<(Marked<'_>, Marked<'_>)> {
+    let index = MarkIndex::of(all);
     let mut found: Vec<(Marked<'_>, Marked<'_>)> = Vec::new();
     for new in by_change(all.iter().filter(|mark| mark.stage() == Stage::Waiting)).into_iter().rev() {
-        for Replaced { marks: old, .. } in requests(&new, all) {
+        for Replaced { marks: old, .. } in requests(&new, index.over(all)) {
             let is_taken = |change: &[&Mark]| found.iter().any(|(known, _)| known[0].operation_id == change[0].operation_id);
             if old[0].stage() == Stage::Waiting && !is_taken(&old) && !is_taken(&new) {
                 found.push((old, new.clone()));
@@ -176,8 +177,8 @@ pub fn would_replace(new: &[&Mark], member: &[&Mark], all: &[Mark]) -> bool {
 }
 
 /// The open proposals that the new change ends, each with the ruling.
-pub fn proposals<'m>(new: &[&Mark], all: &'m [Mark]) -> Vec<(&'m Mark, Ruling)> {
-    let open = by_change(all.iter().filter(|mark| mark.stage() == Stage::Proposed));
+pub fn proposals<'m>(new: &[&Mark], all: impl Others<'m>) -> Vec<(&'m Mark, Ruling)> {
+    let open = by_change(all.all().iter().filter(|mark| mark.stage() == Stage::Proposed));
     if open.is_empty() {
         return Vec::new();
     }

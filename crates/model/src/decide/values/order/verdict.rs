@@ -1,6 +1,6 @@
 //! Whether a whole change may land, from the rulings on each of its places. Admission, rendering and `recover` ask this.
 
-use super::{Mark, Meeting, Order, Ruling, Stage};
+use super::{Mark, Meeting, Order, Others, Ruling, Stage};
 use crate::request::ChangedPlace;
 
 /// A place of a change that has a later value, or will have one.
@@ -37,7 +37,7 @@ pub enum Verdict {
 
 impl<'m> Split<'m> {
     /// `is_later` chooses the meetings that count. `all` has the marks of the change's files.
-    pub fn of(own: &[&'m Mark], all: &'m [Mark], is_later: impl Fn(&Mark, ChangedPlace<'_>, &Meeting<'_>) -> bool) -> Self {
+    pub fn of(own: &[&'m Mark], all: impl Others<'m>, is_later: impl Fn(&Mark, ChangedPlace<'_>, &Meeting<'_>) -> bool) -> Self {
         let mut split = Self::default();
         for &mark in own {
             for (place, terms) in mark.places_with_terms() {
@@ -60,7 +60,7 @@ impl<'m> Split<'m> {
     }
 
     /// Counts the meetings with one of these rulings.
-    pub fn by_rulings(own: &[&'m Mark], all: &'m [Mark], rulings: &[Ruling]) -> Self {
+    pub fn by_rulings(own: &[&'m Mark], all: impl Others<'m>, rulings: &[Ruling]) -> Self {
         Self::of(own, all, |_, _, met| rulings.contains(&met.ruling))
     }
 
@@ -94,7 +94,7 @@ impl<'m> Split<'m> {
 }
 
 /// The newest hold that stops the change.
-pub fn held_by<'m>(own: &[&Mark], all: &'m [Mark]) -> Option<&'m Mark> {
+pub fn held_by<'m>(own: &[&Mark], all: impl Others<'m>) -> Option<&'m Mark> {
     let meetings = own.iter().flat_map(|mark| mark.meetings(all));
     meetings.filter(|met| met.ruling == Ruling::Held).map(|met| met.other).max_by_key(|hold| hold.created_at)
 }
@@ -108,7 +108,7 @@ pub fn held_in_words(own: &[&Mark], hold: &Mark) -> String {
 }
 
 /// For a retry of build 5: the last run of build 5 that has landed on this place. `None` if the retry uses `overwrite`.
-pub fn landed_run<'m>(own: &Mark, place: ChangedPlace<'_>, all: &'m [Mark]) -> Option<&'m Mark> {
+pub fn landed_run<'m>(own: &Mark, place: ChangedPlace<'_>, all: impl Others<'m>) -> Option<&'m Mark> {
     if own.overwrites {
         return None;
     }

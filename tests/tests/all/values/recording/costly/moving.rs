@@ -27,9 +27,10 @@ async fn a_partition_leaves_them_on_its_branch_and_a_rename_keeps_them() {
     landed(&journey, job(41, &[("tag", "v41")])).await;
     // This build changes nothing, so only its mark has its branch.
     landed(&journey, job(42, &[("tag", "v41")])).await;
-    landed(&journey, hold(&[("tag", "held")])).await;
+    let held = landed(&journey, hold(&[("tag", "held")])).await;
     move_to(&journey, "next").await;
     assert_eq!(counts(&journey).await, [0, 0, 0]);
+    assert!(shared::read::marks::holds_of(&journey.relay.store, &held).await.expect("an answer").is_empty());
     landed(&journey, job(1, &[("tag", "n1")])).await;
     assert_eq!(history(&journey).await, ["tag v40 n1"]);
 
