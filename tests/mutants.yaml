@@ -398,9 +398,9 @@
   replacement: "TRUE OR"
   killers: [settle::merge_attempts::a_batch_keeps_its_slot_until_its_merge_is_certain]
 
-- id: R-reduced-ends
+- id: S-reduced-ends
   what: "the lower limit after a slow commit ends"
-  file: shared/src/read/partitions.rs
+  statement: claim.lock_free_gate
   text: "IF(reduced_until > CURRENT_TIMESTAMP(6), "
   replacement: "IF(TRUE, "
   killers: [settle::slow_commits::batches_are_halved_for_half_an_hour_and_no_request_is_a_suspect]
@@ -660,8 +660,9 @@
 - id: R-deadly-revoke-waits
   what: "the sweep does not repeat a revoke that has ended the process"
   file: functions/sweep/src/retries.rs
-  text: "if is_deadly {"
-  replacement: "if false {"
+  within: "if is_deadly {"
+  text: "is_deadly"
+  replacement: "false"
   killers: [scenarios::deadly_requests::a_revoke_that_kills_its_round_waits_for_an_operator_with_its_alarm]
 
 - id: R-already-so-unseen
@@ -2709,22 +2710,25 @@
 - id: R-unfinished-attempts
   what: "pipelines that did not finish leave the attempts for other causes"
   file: shared/src/transactions/settle/members.rs
-  text: "!is_unfinished && "
-  replacement: ""
+  within: "!is_unfinished && uses_attempt"
+  text: "!is_unfinished"
+  replacement: "true"
   killers: [e2e::broken_pipeline::hangs::one_conflict_after_four_cancelled_runs_blocks_no_batch]
 
 - id: R-unfinished-others-first
   what: "the other suspects do not wait for a request that hangs alone"
   file: shared/src/transactions/settle/fail.rs
-  text: " || row.is_unfinished"
-  replacement: ""
+  within: "FailCause::Content || row.is_unfinished"
+  text: "row.is_unfinished"
+  replacement: "false"
   killers: [e2e::broken_pipeline::hangs::a_request_that_hangs_each_pipeline_fails_alone_and_the_others_land]
 
 - id: R-unfinished-schedule
   what: "the schedule spaces the runs that do not finish"
   file: shared/src/transactions/settle/fail.rs
-  text: "!row.is_unfinished && "
-  replacement: ""
+  within: "search_goes_on = !row.is_unfinished"
+  text: "!row.is_unfinished"
+  replacement: "true"
   killers: [e2e::broken_pipeline::hangs::four_lost_runs_blame_no_request_and_wait_for_the_schedule]
 
 - id: S-reduced-resumed
@@ -2751,8 +2755,9 @@
 - id: R-trial-expects-older
   what: "a change does not pass the older one whose value it expects"
   file: shared/src/read/claim/waiting/trial.rs
-  text: "has_condition && "
-  replacement: "false && "
+  within: "if has_condition && may_need_result"
+  text: "has_condition"
+  replacement: "false"
   killers: [e2e::broken_pipeline::own_runs::a_change_that_expects_the_older_value_keeps_its_place]
 
 - id: S-revoke-first-pass
@@ -5527,8 +5532,8 @@
 - id: R-target-moved-attempt
   what: "a moved target uses up no attempt"
   file: shared/src/transactions/settle/members.rs
-  text: "Some(TARGET_MOVED | "
-  replacement: "Some("
+  text: "matches!(code, Some(TARGET_MOVED | SIBLING_MERGED | TARGET_RED | PIPELINE_FAILED | FAILS_EVERYBODY))"
+  replacement: "matches!(code, Some(SIBLING_MERGED | TARGET_RED | PIPELINE_FAILED | FAILS_EVERYBODY))"
   killers: [settle::slow_commits::a_moved_target_starts_a_round_at_once_and_uses_up_no_attempt]
 
 - id: S-review-head-read
