@@ -1,5 +1,8 @@
 //! The answer of `GET /accesses`.
 
+use model::access_layout::attributes::attributes;
+use model::moment::Moment;
+use model::request::{Earlier, GrantChange};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
@@ -18,6 +21,9 @@ pub struct AccessPage<Entry = Access> {
     /// The new name of the wanted target, if a commit has renamed its file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub renamed_to: Option<String>,
+    /// The caller may not read each access that could fit the query.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_partial: bool,
 }
 
 impl<Entry> From<AccessPage<Entry>> for Listed<Entry> {
@@ -54,11 +60,41 @@ pub struct Access {
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub earlier_break_glass: bool,
     pub expires_at: Option<String>,
+    /// What returns at its end.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub afterwards: Vec<ReturningAccess>,
+    /// The caller may let the first of `afterwards` return now.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub may_end_role: bool,
     /// The request that granted it.
     pub operation_id: String,
     pub merge_request: Option<MergeRequestView>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub by_hand: Option<ByHand>,
+}
+
+/// An earlier state of an access, which returns after a temporary role.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ReturningAccess {
+    pub attributes: Map<String, Value>,
+    pub expires_at: Option<String>,
+}
+
+impl ReturningAccess {
+    /// The states that follow a grant with this end, in their order.
+    pub fn all_after(grant: &GrantChange, end: Option<&str>, subject: &str, target: &str) -> Vec<Self> {
+        let Some(end) = end.and_then(|end| Moment::parse(end).ok()) else { return Vec::new() };
+        let shown = |state: &Earlier| Self {
+            attributes: attributes(&state.granted, subject, target).unwrap_or_default(),
+            expires_at: state.expires_at.map(Moment::to_rfc3339),
+        };
+        grant.all_after(end).map(shown).collect()
+    }
+
+    pub fn lasts_beyond(&self, moment: Moment) -> bool {
+        self.expires_at.as_deref().is_none_or(|end| Moment::parse(end).is_ok_and(|end| end > moment))
+    }
 }
 
 /// The commit of a person that has given an access its present state.

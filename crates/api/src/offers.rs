@@ -33,6 +33,9 @@ pub struct Offer {
     /// The roles that the places name. Only if the query names the target.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub roles: Vec<String>,
+    /// The places can write no new entry without a role. Only if the query names the target.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub needs_role: bool,
     /// Only with `view=review`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub owners: Option<Vec<SubjectId>>,

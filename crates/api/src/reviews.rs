@@ -16,6 +16,9 @@ pub struct ReviewPage {
     /// The target of the query is unknown, has no reviews, or is hidden from the caller. The answer does not say which.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub lacks_target: bool,
+    /// The caller may not read the reviews of a target with this name, whether it exists or not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_forbidden: bool,
     pub next_cursor: Option<String>,
 }
 
@@ -68,6 +71,9 @@ pub struct DecidedAccess {
     /// Only of a refusal: its cause, in words.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub refusal: Option<String>,
+    /// Only with `not_due`: who has kept the access in its last review.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub kept_by: Option<String>,
     /// Only of a removal: its revoke.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub operation_id: Option<String>,

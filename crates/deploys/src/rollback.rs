@@ -276,7 +276,7 @@ impl<'h> Step<'h> {
         let Landed { path, key, old: before, new: present, merged_at, .. } = self.present;
         let (old, new) = Kept::pair_in_words(present, self.to);
         let old_since = (old.is_some() && before != present).then(|| merged_at.to_rfc3339());
-        ChangedValue { path: path.clone(), key: key.clone(), old, new, old_since, declared: None }
+        ChangedValue { path: path.clone(), key: key.clone(), old, new, old_since, ..ChangedValue::default() }
     }
 
     pub fn stays(&self) -> bool {
@@ -285,10 +285,14 @@ impl<'h> Step<'h> {
 
     /// Whether it brings back the value that a rollback has just taken away.
     pub fn undoes_rollback(&self, history: &[Landed]) -> bool {
-        let Landed { path, key, old, new, is_hold, .. } = self.present;
-        let had_value = |earlier: &Landed| earlier.path == *path && earlier.key == *key && earlier.old.is_same(new);
-        *is_hold && !self.stays() && self.to.is_same(old) && history.iter().any(had_value)
+        is_rollback(self.present, history) && !self.stays() && self.to.is_same(&self.present.old)
     }
+}
+
+/// Whether a held change has returned to a value that its key had before. [`Inheritance::name_inherited`] adds the inherited ones.
+pub fn is_rollback(change: &Landed, history: &[Landed]) -> bool {
+    let is_earlier = |other: &&Landed| other.path == change.path && other.key == change.key && other.position() < change.position();
+    change.is_hold && !change.changes_nothing() && history.iter().filter(is_earlier).any(|earlier| earlier.old.is_same(&change.new))
 }
 
 #[cfg(test)]

@@ -33,8 +33,8 @@ struct Cell<'v> {
 pub fn summary(values: &[ChangedValue]) -> Vec<SummaryLine> {
     let mut groups: Vec<(Topic<'_>, Vec<Cell<'_>>)> = Vec::new();
     for (value, Location { service, environment }) in values.iter().zip(locations(values)) {
-        let topic = Topic { service, has_environment: environment.is_some(), key: named_key(value), new: value.new.as_deref() };
-        let cell = Cell { environment, old: value.old.as_deref() };
+        let topic = Topic { service, has_environment: environment.is_some(), key: named_key(value), new: value.runs_after() };
+        let cell = Cell { environment, old: value.runs_before() };
         match groups.iter_mut().find(|(known, _)| *known == topic) {
             Some((_, cells)) => cells.push(cell),
             None => groups.push((topic, vec![cell])),

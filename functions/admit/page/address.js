@@ -2,8 +2,10 @@
 
 import { element, link } from "muster/elements.js";
 
-/** What the next view says about the user's last action. */
-let nextMessage = "";
+/** @import { Notice } from "muster/notices.js" */
+
+/** What the next view says about the user's last action. @type {Notice | null} */
+let nextNotice = null;
 
 /** The parts of the address `#/KIND/ID?QUERY`. */
 export function shownView() {
@@ -15,19 +17,19 @@ export function shownView() {
 /**
  * Opens a view, or reads the present one again.
  * @param {string} address
- * @param {string} [message] what the user's action has done
+ * @param {Notice | null} [notice] what the user's action has done
  */
-export function go(address, message = "") {
-  nextMessage = message;
+export function go(address, notice = null) {
+  nextNotice = notice;
   if (address === location.hash) dispatchEvent(new Event("hashchange"));
   else location.hash = address;
 }
 
-/** Returns the message that `go` got, once. */
-export function takeMessage() {
-  const message = nextMessage;
-  nextMessage = "";
-  return message;
+/** Returns the notice that `go` got, once. */
+export function takeNotice() {
+  const notice = nextNotice;
+  nextNotice = null;
+  return notice;
 }
 
 /**

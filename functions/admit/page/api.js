@@ -87,15 +87,17 @@ export const KEPT_MS = 60_000;
 export const kept = new Map();
 
 /**
- * As `read`, for a resource that changes slowly or costs much. The answer is up to a minute old.
+ * As `read`, for a resource that changes slowly or costs much. The answer is up to a minute old, so it must not decide about a notice.
  * @template {keyof Reads} Path
  * @param {Path} path
  * @param {Record<string, string | null | undefined>} query
+ * @param {boolean} [isOutdated] reads it now
  */
-export function readSeldom(path, query) {
+export function readSeldom(path, query, isOutdated = false) {
   const address = withQuery(path, query);
   const known = kept.get(address);
-  if (known && Date.now() - known.readAt < KEPT_MS) return /** @type {Promise<Reads[Path]>} */ (known.answer);
+  const isRecent = known && !isOutdated && Date.now() - known.readAt < KEPT_MS;
+  if (isRecent) return /** @type {Promise<Reads[Path]>} */ (known.answer);
   const answer = read(path, query);
   kept.set(address, { readAt: Date.now(), answer });
   answer.catch(() => kept.delete(address));

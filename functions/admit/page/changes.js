@@ -2,7 +2,7 @@
 
 import { ago, element, escaped, factList, HIDDEN } from "muster/elements.js";
 
-/** @import { Change, ChangedValue, EntryEdit as Edit } from "muster/answers.js" */
+/** @import { Change, ChangedValue, EntryEdit as Edit, InheritedValue } from "muster/answers.js" */
 
 /** A line of the server that describes one new value. A value with a comma is in quotes. */
 const ONE_VALUE = /^(\S+): (\S+) = ([^,"]*|"(?:[^"\\]|\\.)*")$/;
@@ -26,18 +26,26 @@ export function code(text) {
   return element("code", { class: "value" }, escaped(text, HIDDEN));
 }
 
-/** `v41 → v42` @param {ChangedValue} value */
-export function arrow({ old, new: wanted }) {
+/** @param {string | null} own @param {InheritedValue | undefined} inherited */
+function sideOf(own, inherited) {
+  if (!inherited) return own === null ? [] : [code(own)];
+  return [code(inherited.value), element("span", { class: "quiet", title: `from ${inherited.path}` }, " (inherited)")];
+}
+
+/** `v41 → v42` @param {Pick<ChangedValue, "old" | "new" | "old_inherited" | "new_inherited">} value */
+export function arrow({ old, new: wanted, old_inherited, new_inherited }) {
   if (wanted === null) return element("span", {}, "not shown");
   if (old === wanted) return element("span", {}, "stays ", code(wanted));
-  return element("span", {}, old !== null && [code(old), " "], "→ ", code(wanted));
+  const before = sideOf(old, old_inherited);
+  return element("span", {}, before, before.length > 0 && " ", "→ ", sideOf(wanted, new_inherited));
 }
 
 /** Each key with its old and new value, and the age of the old one. @param {ChangedValue[]} values */
 export function valueList(values) {
   return element("ul", { class: "value-list" }, values.map((value) => element("li", {},
     element("div", { class: "quiet" }, escaped(`${value.path} ${value.key}`, HIDDEN)), element("strong", {}, arrow(value)),
-    value.old_since && element("div", { class: "quiet" }, code(String(value.old)), " was merged ", ago(value.old_since), "."))));
+    value.old_since && !value.old_inherited
+      && element("div", { class: "quiet" }, code(String(value.old)), " was merged ", ago(value.old_since), "."))));
 }
 
 /**

@@ -3,8 +3,8 @@
 import { go, shownView } from "muster/address.js";
 import { newKey, post, read, ROOT, signedInToken, TOKEN } from "muster/api.js";
 import { element } from "muster/elements.js";
-import { button, problem } from "muster/forms.js";
-import { fill } from "muster/header.js";
+import { button } from "muster/forms.js";
+import { showProblem, underway } from "muster/notices.js";
 import { SETTINGS } from "muster/sign_in.js";
 
 /** `crates/servers/src/samples/files.yaml` has their files. */
@@ -41,19 +41,20 @@ async function deploy(environments, services) {
     const edits = paths.map((path) => ({ path, at: ["images", { name: `registry.example.com/${service}` }, "newTag"], set: version }));
     return { idempotency_key: newKey(), action: "change", subject_id: `${service}-${environments.at(-1)}`, change: { edits } };
   });
-  await post("requests/batch", { requests });
+  const { results } = await post("requests/batch", { requests });
+  return results.flatMap(({ request }, at) => (request ? [{ ...request, name: services[at] }] : []));
 }
 
 async function sendBurst() {
   if (isSending) return;
   isSending = true;
   try {
-    await deploy(["dev", "staging"], SERVICES);
-    go(location.hash, `The burst has a broken image of ${BROKEN}. Muster finds it, and merges the other deploys.`);
+    const sent = await deploy(["dev", "staging"], SERVICES);
+    go(location.hash, underway(`The burst has a broken image of ${BROKEN}. Muster finds it, and merges the other deploys.`, sent));
     await new Promise((done) => setTimeout(done, LATER_MS));
     await deploy(["production"], SERVICES.filter((service) => service !== BROKEN));
   } catch (error) {
-    fill("#done", problem(error));
+    showProblem(error);
   } finally {
     isSending = false;
   }

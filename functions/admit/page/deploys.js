@@ -1,7 +1,7 @@
 // The view Deploys: services as rows, environments as columns, and what needs attention.
 
 import { nextPage, withQuery } from "muster/address.js";
-import { read, readSeldom } from "muster/api.js";
+import { read } from "muster/api.js";
 import { applyInWords } from "muster/apply.js";
 import { ATTENTION_MAX, pipelineNotices, readUnlanded, unlandedLines } from "muster/attention.js";
 import { behindNotices } from "muster/behind.js";
@@ -188,9 +188,11 @@ function attention({ troubles, others }, rejected) {
 /** @param {URLSearchParams} query */
 async function servicesView(query) {
   const [search, cursor, only] = ["search", "cursor", "only"].map((name) => query.get(name));
-  const [{ found, environments, more, problems }, { failed, rejected }, { behind, partitions }] = await Promise.all([
-    readValues([{ search, cursor }], READS_MAX), search ? { failed: [], rejected: [] } : readUnlanded(), readSeldom("status", {}),
+  const [{ found, environments, more, problems }, { failed, rejected }] = await Promise.all([
+    readValues([{ search, cursor }], READS_MAX), search ? { failed: [], rejected: [] } : readUnlanded(),
   ]);
+  // This comes last, so that no notice is older than the values below it.
+  const { behind, partitions } = await read("status");
   const trouble = troublesOf(found, failed);
   const troubleCount = trouble.troubles.length + trouble.others.length + rejected.length;
   const choices = [

@@ -3,9 +3,11 @@
 import { go, withQuery } from "muster/address.js";
 import { Refusal, ROOT } from "muster/api.js";
 import { element, linked } from "muster/elements.js";
+import { tell } from "muster/notices.js";
 import { sessionKey } from "muster/session.js";
 
 /** @import { Part } from "muster/elements.js" */
+/** @import { Notice } from "muster/notices.js" */
 
 /**
  * @param {string} name
@@ -24,6 +26,25 @@ export function field(name, control, hint) {
 export function textInput(name, value, attributes = {}) {
   const all = { name, value: value ?? "", autocomplete: "off", autocapitalize: "none", spellcheck: "false", ...attributes };
   return /** @type {HTMLInputElement} */ (element("input", all));
+}
+
+/** @param {string} name */
+export function selectInput(name) {
+  return /** @type {HTMLSelectElement} */ (element("select", { name }));
+}
+
+/**
+ * Gives a list new options. The choice stays if it is still there.
+ * @param {HTMLSelectElement} select
+ * @param {[string, string][]} options value and text
+ * @param {string} otherwise
+ */
+export function offerOptions(select, options, otherwise) {
+  if (options.map(([value]) => value).join("\n") === [...select.options].map((option) => option.value).join("\n")) return;
+  const chosen = select.options.length > 0 && options.some(([value]) => value === select.value) ? select.value : otherwise;
+  if (chosen !== select.value) delete select.dataset.chosen;
+  select.replaceChildren(...options.map(([value, text]) =>
+    element("option", value === chosen ? { value, selected: "" } : { value }, text)));
 }
 
 /** @param {string} name */
@@ -67,12 +88,12 @@ export function searchForm(address, verb, ...fields) {
  */
 export function writingForm(fields, buttons, send) {
   const refused = element("div", { role: "alert" });
-  const form = element("form", { class: "fields" }, fields,
-    element("div", { class: "actions" }, refused, element("div", { class: "buttons" }, buttons)));
+  const form = /** @type {HTMLFormElement} */ (element("form", { class: "fields" }, fields,
+    element("div", { class: "actions" }, refused, element("div", { class: "buttons" }, buttons))));
   form.addEventListener("submit", async (event) => {
     event.preventDefault();
     // A disabled button would lose the keyboard's focus.
-    if (form.hasAttribute("aria-busy")) return;
+    if (form.hasAttribute("aria-busy") || !hasRequiredTexts(form)) return;
     form.setAttribute("aria-busy", "true");
     form.dataset.edited = "";
     refused.replaceChildren();
@@ -86,6 +107,14 @@ export function writingForm(fields, buttons, send) {
     }
   });
   return form;
+}
+
+/** A browser takes a space for a text. @param {HTMLFormElement} form */
+function hasRequiredTexts(form) {
+  for (const control of /** @type {NodeListOf<HTMLInputElement>} */ (form.querySelectorAll("[required]"))) {
+    if (control.value.trim() === "") control.value = "";
+  }
+  return form.reportValidity();
 }
 
 /** A visit to the sign-in service would empty the form. So another tab signs in, and this one takes its session. */
@@ -119,7 +148,7 @@ export function watchUser() {
  * @param {string} title
  * @param {Part[]} parts
  * @param {string} verb
- * @param {() => Promise<string>} act returns what has happened, as a sentence
+ * @param {() => Promise<Notice>} act returns what has happened
  */
 export function confirmThen(title, parts, verb, act) {
   const buttons = [element("button", { class: "primary" }, verb), button("Cancel", {}, () => dialog.close())];
@@ -134,6 +163,7 @@ export function confirmThen(title, parts, verb, act) {
 export function showDialog(title, content) {
   const dialog = /** @type {HTMLDialogElement} */ (element("dialog", { "aria-label": title }, element("h2", {}, title), content));
   dialog.addEventListener("close", () => dialog.remove());
+  tell(null);
   document.body.append(dialog);
   dialog.showModal();
   return dialog;

@@ -1,22 +1,24 @@
-// The view "Edits in Git": the entries that people have edited by hand, the moved files and the renamed targets, from the audit log.
+// The view "Edits in Git": the values that people have changed by hand. From the audit log also edited accesses, and moved files.
 
-import { post, Refusal } from "muster/api.js";
-import { ago, command, element, row, rows, screenOf } from "muster/elements.js";
+import { nextPage } from "muster/address.js";
+import { post, read, Refusal } from "muster/api.js";
+import { commitRow, RECENT_DAYS, recentSince } from "muster/commits.js";
+import { ago, command, element, empty, panel, row, rows, screenOf } from "muster/elements.js";
+import { seesAll } from "muster/header.js";
 import { personLink, targetLink } from "muster/titles.js";
 import { sentence, state } from "muster/words.js";
 
 /** @typedef {{action: string, at: string, reason: string | null, subject_id: string | null, target_key: string | null}} AuditRecord */
 
-const DAYS = 7;
 const READS_MAX = 5;
 const SHOWN_MAX = 200;
-const AGAIN_MS = 60_000;
+const AGAIN_MS = 30_000;
 /** What Muster has found on a branch. The other records of `muster:branch` are its own reactions. @type {Record<string, string>} */
 const KINDS = { recover: "edited by hand", rename_target: "renamed", file_moved: "moved" };
 
 /** The log begins with its oldest record. @param {Record<string, string>} filter */
 async function readLog(filter) {
-  const since = new Date(Date.now() - DAYS * 86_400_000).toISOString();
+  const since = recentSince();
   /** @type {AuditRecord[]} */
   const records = [];
   /** @type {string | undefined} */
@@ -38,15 +40,27 @@ function editRow({ action, at, reason, subject_id, target_key }) {
   return row([personLink(subject_id), " in ", targetLink(target_key)], [reason, ago(at)], label);
 }
 
-export async function handEditsView() {
+async function accessEdits() {
+  if (!seesAll()) return [empty("You may not see these edits. Only readers and operators may.")];
   const logs = await Promise.all([readLog({ by_actor: "muster:branch" }), readLog({ of_action: "file_moved" })]);
   const records = logs.flatMap((log) => log.records).filter(({ action }) => action in KINDS).sort((a, b) => b.at.localeCompare(a.at));
   const isComplete = records.length <= SHOWN_MAX && logs.every((log) => log.isComplete);
 
-  const view = screenOf("Edits in Git", null,
-    element("p", { class: "lead" }, `The accesses that people have edited without Muster, and the files that have moved, in ${DAYS} days.`),
+  return [
     !isComplete && element("p", { class: "notice" }, "There are too many to show. ", command("muster log"), " lists all."),
-    rows(records.slice(0, SHOWN_MAX).map(editRow), "Muster has found none."));
+    rows(records.slice(0, SHOWN_MAX).map(editRow), "Muster has found none."),
+  ];
+}
+
+/** @param {URLSearchParams} query */
+export async function handEditsView(query) {
+  const [{ commits, next_cursor }, accesses] = await Promise.all([
+    read("values/commits", { limit: "20", cursor: query.get("cursor") }), accessEdits(),
+  ]);
+  const view = screenOf("Edits in Git", null, element("p", { class: "lead" }, "What people have changed without Muster."),
+    panel("Versions and other values", null, rows(commits.map(commitRow), "Muster has found none in the files that you may read."),
+      nextPage("Older commits", next_cursor && { cursor: next_cursor })),
+    panel(`Accesses and moved files, in ${RECENT_DAYS} days`, null, accesses));
   view.dataset.againMs = String(AGAIN_MS);
   return view;
 }

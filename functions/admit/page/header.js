@@ -28,7 +28,7 @@ const KINDS = {
   Queue: ["queue", "partition", "batch"],
   Deploys: ["deploys"],
   Access: ["accesses", "ask", "targets", "persons"],
-  Inbox: ["inbox", "decisions", "proposals", "reviews"],
+  Inbox: ["inbox", "decisions", "proposals", "promotions", "reviews"],
   Activity: ["find", "requests", "request", "edits"],
 };
 
@@ -64,7 +64,7 @@ function viewsOf(tab) {
       [me.is_owner || seesAll(), "targets", "Who has access"], [me.person !== null, "accesses", "My accesses"],
       [true, "ask", "Ask for access"],
     ],
-    Activity: [[true, "find", "All requests"], [me.person !== null, "requests", "My requests"], [seesAll(), "edits", "Edits in Git"]],
+    Activity: [[true, "find", "All requests"], [me.person !== null, "requests", "My requests"], [true, "edits", "Edits in Git"]],
   };
   return (views[tab] ?? [[true, KINDS[tab][0], tab]]).filter(([isShown]) => isShown).map(([, kind, name]) => ({ kind, name }));
 }

@@ -4,10 +4,12 @@ import { nextPage } from "muster/address.js";
 import { read } from "muster/api.js";
 import { ago, empty, link, panel, row, rows, screenOf } from "muster/elements.js";
 import { me, seesAll } from "muster/header.js";
-import { inboxRow, quoted } from "muster/proposals.js";
+import { inboxRows } from "muster/promotions.js";
+import { quoted } from "muster/proposals.js";
 import { requestState } from "muster/requests.js";
 import { reviewPanel } from "muster/reviews.js";
 import { requestLink } from "muster/titles.js";
+import { unfinishedAfterDecision } from "muster/unfinished.js";
 
 /** Entries of each list that needs no action of the caller. */
 const FEW = 6;
@@ -18,7 +20,7 @@ const REVIEW_MS = 14 * 86_400_000;
 async function decisions(cursor) {
   const { proposals, next_cursor } = await read("proposals", { view: "inbox", cursor });
   return (proposals.length > 0 || next_cursor) && panel("Waiting for my decision", null,
-    rows(proposals.map(inboxRow), "None on this page."), nextPage("Older requests", next_cursor && { cursor: next_cursor }));
+    rows(inboxRows(proposals), "None on this page."), nextPage("Older requests", next_cursor && { cursor: next_cursor }));
 }
 
 async function emergencies() {
@@ -31,7 +33,7 @@ async function emergencies() {
 /** The open proposals that wait for other persons. */
 async function undecided() {
   const { proposals, next_cursor } = await read("proposals", { status: "OPEN" });
-  const entries = proposals.filter((one) => !one.may_decide).map(inboxRow);
+  const entries = inboxRows(proposals.filter((one) => !one.may_decide));
   return entries.length > 0 && panel("Waiting for approval", (entries.length > FEW || next_cursor) && link("#/proposals", "All that wait"),
     rows(entries.slice(0, FEW)));
 }
@@ -41,6 +43,8 @@ export async function inboxView(query) {
   const [own, due, urgent, open] = await Promise.all([
     me.is_owner && decisions(query.get("cursor")), reviewPanel(), (me.is_owner || seesAll()) && emergencies(), undecided(),
   ]);
+  // In this order, a proposal that is decided in between is in both lists, and not in none.
+  const decided = await unfinishedAfterDecision();
   return screenOf("Inbox", me.has_reviews && link("#/reviews", "All access reviews", { class: "button" }),
-    !own && !due && empty("Nothing waits for your decision."), own, due, urgent, open);
+    !own && !due && empty("Nothing waits for your decision."), own, due, urgent, open, decided);
 }

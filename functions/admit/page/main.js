@@ -1,7 +1,7 @@
 // Which view is shown, and when it is read again.
 
 import { myAccessesView } from "muster/accesses.js";
-import { go, shownView, takeMessage, withQuery } from "muster/address.js";
+import { go, shownView, takeNotice, withQuery } from "muster/address.js";
 import { kept, read, Refusal, renewTokensWith, signedInToken } from "muster/api.js";
 import { askView, offersView } from "muster/ask.js";
 import { showPersons } from "muster/demo.js";
@@ -12,7 +12,9 @@ import { handEditsView } from "muster/hand_edits.js";
 import { fill, me, seesAll, setInboxCount, setMe, showHeader, SIGNED_OUT } from "muster/header.js";
 import { inboxView } from "muster/inbox.js";
 import { myRequestsView } from "muster/my_requests.js";
+import { readNotice, showNotice, tell } from "muster/notices.js";
 import { personView } from "muster/persons.js";
+import { promotionView } from "muster/promotions.js";
 import { openProposalsView, proposalView } from "muster/proposals.js";
 import { partitionView, queueView } from "muster/queue.js";
 import { batchView, requestView } from "muster/requests.js";
@@ -46,20 +48,33 @@ async function firstView(inboxCount) {
   return requests[0]?.action === "change" ? "deploys" : "accesses";
 }
 
+/** @param {string} id from the address */
+function decoded(id) {
+  try {
+    return decodeURIComponent(id);
+  } catch {
+    throw new Refusal(404, "This address is not complete. Check the link that has led here.");
+  }
+}
+
 /** @returns {Promise<HTMLElement>} */
 async function view() {
-  setMe(await read("me"));
-  // A view must not fail because of a number in the header.
-  const [due] = await Promise.all([ownReviews().catch(() => null), readRepositories()]);
+  const caller = await read("me");
+  if (me !== SIGNED_OUT && caller.name !== me.name) tell(null);
+  setMe(caller);
+  // A view must not fail because of a number in the header. Beside the reviews themselves, that number is as new as they are.
+  const showsReviews = ["", "inbox", "decisions", "reviews"].includes(shownView().kind);
+  const [due] = await Promise.all([ownReviews(showsReviews).catch(() => null), readRepositories()]);
   const inboxCount = me.waiting_for_me + (due?.reviews.length ?? 0);
   setInboxCount(inboxCount, Boolean(due?.next_cursor));
   const first = shownView().kind === "" && await firstView(inboxCount);
   // The user may have chosen a view in between.
   if (first && shownView().kind === "") history.replaceState(null, "", `#/${first}`);
   const { kind, id: encoded, query } = shownView();
-  const id = decodeURIComponent(encoded);
+  const id = decoded(encoded);
   if (kind === "inbox" || kind === "decisions") return inboxView(query);
   if (kind === "proposals") return id ? proposalView(id) : openProposalsView(query);
+  if (kind === "promotions" && id) return promotionView(id);
   if (kind === "deploys") return deploysView(query);
   if (kind === "reviews") return id ? reviewView(id, query) : reviewsView(query);
   if (kind === "ask") return id ? askView(id) : offersView(query);
@@ -70,7 +85,7 @@ async function view() {
   if (kind === "partition") return partitionView(id);
   if (kind === "batch") return batchView(id);
   if (kind === "request") return requestView(id);
-  if (kind === "edits") return handEditsView();
+  if (kind === "edits") return handEditsView(query);
   if (kind === "find") return findView(query);
   return queueView();
 }
@@ -121,6 +136,7 @@ async function refresh() {
   const mine = ++reads;
   try {
     const made = isInUse() ? null : await view();
+    if (made) await readNotice();
     if (mine !== reads) return;
     // A click is lost if its link is replaced between press and release.
     if (isPressed) {
@@ -132,6 +148,7 @@ async function refresh() {
     }
     if (made && !isInUse()) {
       show(made);
+      showNotice();
       shownAddress = location.hash;
       fill("#trouble");
       fill("#freshness", `As of ${new Date().toLocaleTimeString()}`);
@@ -151,6 +168,7 @@ function showSignIn(why) {
   setMe(SIGNED_OUT);
   shownAddress = null;
   kept.clear();
+  tell(null);
   for (const part of ["#trouble", "#freshness"]) fill(part);
   show(element("div", { class: "card sign-in" }, signInView(why.message, refresh, showSignIn)));
 }
@@ -168,8 +186,7 @@ for (const name of ["pointerdown", "pointermove", "pointerup", "pointercancel"])
   });
 }
 addEventListener("hashchange", () => {
-  const message = takeMessage();
-  fill("#done", message && element("p", { class: "notice good" }, message));
+  tell(takeNotice());
   document.querySelector("dialog")?.close();
   main.focus({ preventScroll: true });
   main.setAttribute("aria-busy", "true");

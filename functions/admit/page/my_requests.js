@@ -13,7 +13,7 @@ import { approversInWords, label, mergeRequestLink, PROPOSAL_STATES } from "must
 /** @import { Proposal, Request } from "muster/answers.js" */
 
 /** @param {Proposal} proposal */
-function proposalRow(proposal) {
+export function proposalRow(proposal) {
   const denial = proposal.decisions.find((one) => one.verdict === "deny");
   return row(link(`#/proposals/${proposal.proposal_id}`, ownTitle(proposal)), [
     askedTerms(proposal), ago(proposal.created_at), proposal.status === "OPEN" && approversInWords(proposal.needed, proposal.approvers),
@@ -23,16 +23,16 @@ function proposalRow(proposal) {
 }
 
 /** @param {Request} request */
-function requestRow(request) {
+export function ownRequestRow(request) {
   const approvers = request.approvers?.join(", ");
   return row(link(`#/request/${request.operation_id}`, ownTitle(request)), [
-    ago(request.created_at), request.requested_by === "muster:expiry" && "its time was over",
+    ago(request.created_at), (request.requester ?? request.requested_by) === "muster:expiry" && "its time was over",
     approvers && `approved by ${approvers}`, mergeRequestLink(request.merge_request), request.status !== "MERGED" && reasonOf(request),
   ], requestState(request), withdrawRequest(request));
 }
 
 /** @param {Request | Proposal} one @returns {one is Proposal} */
-function isProposal(one) {
+export function isProposal(one) {
   return "decisions" in one;
 }
 
@@ -51,7 +51,7 @@ async function ownRequests(limit, query) {
   const all = [...asked.proposals, ...admitted.requests].sort((one, other) => other.created_at.localeCompare(one.created_at));
   const shown = all.slice(0, limit);
   const others = shown.filter((one) => one.status !== "APPROVED" && one.status !== "OPEN");
-  const entries = [...(open?.proposals ?? []), ...others].map((one) => (isProposal(one) ? proposalRow(one) : requestRow(one)));
+  const entries = [...(open?.proposals ?? []), ...others].map((one) => (isProposal(one) ? proposalRow(one) : ownRequestRow(one)));
   const cursors = {
     proposal: shown.filter(isProposal).at(-1)?.proposal_id ?? query.get("proposal"),
     request: shown.filter((one) => !isProposal(one)).at(-1)?.operation_id ?? query.get("request"),

@@ -4,6 +4,7 @@ import { order } from "muster/api.js";
 import { element } from "muster/elements.js";
 import { button, confirmThen, field, textInput } from "muster/forms.js";
 import { me } from "muster/header.js";
+import { succeeded } from "muster/notices.js";
 
 /** @import { Partition } from "muster/answers.js" */
 
@@ -16,7 +17,7 @@ export function pauseOrResume(partition) {
     const effect = !partition.paused && element("p", {}, "Requests wait until the rounds are resumed. The active batch continues.");
     confirmThen(`${verb} the rounds of ${partition.partition}`, [effect, field("Reason", reason, "(for the audit)")], verb, async () => {
       await order({ action: verb.toLowerCase(), partition: partition.partition, reason: reason.value.trim() });
-      return `The rounds of ${partition.partition} are ${verb.toLowerCase()}d.`;
+      return succeeded(`You have ${verb.toLowerCase()}d the rounds of ${partition.partition}.`);
     });
   });
 }

@@ -1,6 +1,6 @@
 // One person: accesses, open proposals and requests.
 
-import { accessEnd, accessState, revokeButton } from "muster/accesses.js";
+import { accessEnd, accessState, endRoleButton, revokeButton } from "muster/accesses.js";
 import { nextPage, withQuery } from "muster/address.js";
 import { read, readSeldom } from "muster/api.js";
 import { behindNotices } from "muster/behind.js";
@@ -25,7 +25,7 @@ async function accessRow(access) {
   const approvers = access.approvers?.join(", ");
   return row(targetLink(target),
     [repositoryOf(access), attributesInWords(access.attributes), accessEnd(access), approvers && `approved by ${approvers}`],
-    access.break_glass && breakGlass(), accessState(access), offer?.may_revoke && revokeButton(access));
+    access.break_glass && breakGlass(), accessState(access), endRoleButton(access), offer?.may_revoke && revokeButton(access));
 }
 
 /**
@@ -33,22 +33,22 @@ async function accessRow(access) {
  * @param {URLSearchParams} query
  */
 export async function personView(person, query) {
-  const seesWhole = seesAll() || isMe(person);
   // Only a search finds the requests for all targets of an owner.
-  const filter = { subject: person, search: !seesWhole && me.is_owner ? person : null };
-  const [{ accesses, next_cursor, behind }, { proposals }, found] = await Promise.all([
+  const filter = { subject: person, search: !seesAll() && !isMe(person) && me.is_owner ? person : null };
+  const [{ accesses, next_cursor, behind, is_partial }, { proposals }, found] = await Promise.all([
     read("accesses", { subject: person, limit: String(ACCESSES_A_PAGE), cursor: query.get("cursor") }),
     read("proposals", { status: "OPEN", limit: "100" }),
     findRequests({ ...filter, adopted: "false" }),
   ]);
   const open = proposals.filter((one) => one.subject_id.toLowerCase() === person.toLowerCase());
   const hasMore = found.next_cursor !== null || found.requests.length > REQUESTS_SHOWN;
+  const none = (/** @type {string} */ things) => `This person has no ${things}${is_partial ? " that you may see" : ""}.`;
   return screenOf(person, null, behindNotices(behind),
-    !seesWhole && element("p", { class: "quiet" }, "You see only what you have requested, and what concerns the targets that you own."),
+    is_partial && element("p", { class: "quiet" }, "You see only what you have requested, and what concerns the targets that you own."),
     open.length > 0 && panel("Waiting for approval", null, rows(open.map(inboxRow))),
     element("div", { class: "columns" },
-      panel("Accesses", null, rows(await Promise.all(accesses.map(accessRow)), "No accesses found."),
+      panel("Accesses", null, rows(await Promise.all(accesses.map(accessRow)), none("accesses")),
         nextPage("More accesses", next_cursor && { cursor: next_cursor })),
       panel("Requests", hasMore && link(withQuery("#/find", filter), "All requests"),
-        rows(found.requests.slice(0, REQUESTS_SHOWN).map(requestRow), "No requests found."))));
+        rows(found.requests.slice(0, REQUESTS_SHOWN).map(requestRow), none("requests")))));
 }

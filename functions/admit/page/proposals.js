@@ -1,11 +1,13 @@
 // Proposals: requests that need approval, and the decisions on them.
 
+import { afterwardsInWords } from "muster/accesses.js";
 import { go, nextPage } from "muster/address.js";
 import { post, read, Refusal } from "muster/api.js";
 import { changeList, ownChanges, valueList, wholeChange } from "muster/changes.js";
 import { ago, element, factList, link, linked, panel, row, rows, screenOf, time } from "muster/elements.js";
 import { commentInput, confirmThen, field, writingForm } from "muster/forms.js";
 import { includesMe, isMe, seesAll } from "muster/header.js";
+import { failed, succeeded } from "muster/notices.js";
 import { pauseInWords, reasonOf } from "muster/reasons.js";
 import { requestState, timeline } from "muster/requests.js";
 import { personLink, targetLink, titleOf } from "muster/titles.js";
@@ -52,10 +54,25 @@ export async function openProposalsView(query) {
 }
 
 /** What follows the end of a grant. @param {Proposal} proposal @param {boolean} seesAccess */
-function afterwards({ current, temporary }, seesAccess) {
+function afterEnd({ status, current, temporary, afterwards }, seesAccess) {
+  if (afterwards) return afterwardsInWords(afterwards);
   if (!current && seesAccess) return "the access ends";
-  if (!temporary) return "all access to the target ends";
+  if (!temporary || (current && status === "OPEN")) return "all access to the target ends";
   return current ? "the earlier access returns" : "the access ends, or an earlier one returns";
+}
+
+/** What an approver may overlook. @param {Proposal} proposal */
+async function warningsOf({ status, may_decide, shortens, current, afterwards, attributes, target_key }) {
+  if (status !== "OPEN") return [];
+  const role = attributes?.role;
+  const others = may_decide && role ? await read("accesses", { target: target_key, limit: "100" }) : null;
+  const inUse = [...new Set(others?.accesses.flatMap((access) => access.attributes?.role ?? []))];
+  const isNewRole = inUse.length > 0 && !others?.is_partial && !others?.next_cursor && !inUse.includes(role ?? "");
+  return [
+    shortens && ["An approval shortens the access: it then ends earlier than it does now."],
+    current?.afterwards && !afterwards && ["An approval takes away what would return: ", afterwardsInWords(current.afterwards), "."],
+    isNewRole && [`Nobody has the role ${role} in this target yet. Its roles are: ${inUse.join(", ")}.`],
+  ].map((parts) => parts && element("p", { class: "notice" }, parts));
 }
 
 /**
@@ -72,15 +89,17 @@ function comparison(proposal) {
   const end = proposal.duration_s ? `${period(proposal.duration_s)} after the last approval` : time(proposal.expires_at);
   const endIfNow = isOpen && proposal.duration_s ? time(new Date(Date.now() + proposal.duration_s * 1000).toISOString()) : null;
   const ifNow = endIfNow && element("div", { class: "quiet if-now" }, "If approved now: ", endIfNow);
-  const now = current
-    && factList([["Role", attributesInWords(current.attributes) || "none"], ["Ends", time(current.expires_at) ?? "never"]]);
+  const now = current && factList([
+    ["Role", attributesInWords(current.attributes) || "none"], ["Ends", time(current.expires_at) ?? "never"],
+    ["Then", current.afterwards && afterwardsInWords(current.afterwards)],
+  ]);
   const unknown = seesAccess ? "Muster knows no access of this person to this target." : "You may not see this person's access.";
   return element("div", { class: "sides" },
     isOpen && side("Now", "before", now ?? element("p", {}, unknown)),
     side(isOpen ? "After the approval" : "Requested", "after", factList([
       ["Role", [proposal.default_role, attributesInWords(proposal.attributes)].filter(Boolean).join(", ") || "not named"],
       ["Ends", [end ?? element("strong", {}, "never"), ifNow]],
-      ["Then", end && afterwards(proposal, seesAccess)],
+      ["Then", end && afterEnd(proposal, seesAccess)],
     ])));
 }
 
@@ -95,8 +114,10 @@ function decisionForm(proposal) {
     && element("p", { class: "notice" }, "Muster cannot confirm the rules now, so you can only deny. Tell an operator.");
   const form = writingForm([onlyDenial, field("Comment", comment, "(optional; the requester sees it)")], buttons, async (verdict) => {
     const decide = async () => {
-      await post(`proposals/${proposal.proposal_id}/decisions`, { verdict, hash: proposal.hash, comment: comment.value.trim() });
-      return `Muster has recorded your ${verdict === "approve" ? "approval" : "denial"}.`;
+      const decision = { verdict, hash: proposal.hash, comment: comment.value.trim() };
+      const { status } = await post(`proposals/${proposal.proposal_id}/decisions`, decision);
+      if (status === "REFUSED") return failed("Your approval has no effect, because Muster has refused the request.");
+      return succeeded(`Muster has recorded your ${verdict === "approve" ? "approval" : "denial"}.`);
     };
     if (verdict === "approve" || comment.value.trim()) return go(location.hash, await decide());
     const effect = element("p", {}, "A denial ends the request. The requester does not learn why.");
@@ -142,7 +163,7 @@ export async function proposalView(id) {
   const isGrant = proposal.action === "grant";
   const requester = proposal.requester ?? proposal.requested_by;
   const asked = element("div", { class: "card fields" },
-    proposal.shortens && element("p", { class: "notice" }, "An approval shortens the access: it then ends earlier than it does now."),
+    await warningsOf(proposal),
     isGrant && comparison(proposal), proposal.values && valueList(proposal.values),
     proposal.change ? wholeChange(proposal.change, proposal.changes) : changeList(ownChanges(proposal.changes)),
     factList([

@@ -17,6 +17,9 @@ import { forgeWords, state } from "muster/words.js";
 
 const WHILE_BUSY_MS = 2_000;
 
+/** The batches at the last read of the last week. Its figures change only with them. */
+let countedBatches = "";
+
 /** @param {Status} status */
 function troubles(status) {
   const forges = status.forges.filter((forge) => forge.state !== "CLOSED");
@@ -40,9 +43,14 @@ function holdRow(hold, all) {
 
 /** @param {string | null} key of the only partition to show */
 async function readQueue(key) {
-  const [status, { holds }, { failed, rejected }, history] = await Promise.all([
-    read("status", { view: "queue" }), read("holds"), readUnlanded(), readSeldom("history", { partition: key, days: "7" }),
+  const [status, { holds }, { failed, rejected }] = await Promise.all([read("status", { view: "queue" }), read("holds"), readUnlanded()]);
+  const batches = JSON.stringify([
+    key, status.partitions.map((one) => [one.active_batch?.batch_id, one.failed_pipelines?.count]),
+    status.lanes?.map((lane) => lane.merged[0]?.batch.batch_id),
   ]);
+  const history = await readSeldom("history", { partition: key, days: "7" }, batches !== countedBatches);
+  countedBatches = batches;
+
   const partitions = status.partitions.filter((one) => (key ? one.partition === key : !one.closed_at));
   const lanes = partitions.map((partition) => laneOf(partition, status.lanes?.find((lane) => lane.partition === partition.partition)));
 

@@ -1,16 +1,18 @@
 // Reviews: the accesses that an owner must confirm or remove.
 
-import { byHand } from "muster/accesses.js";
+import { afterwardsInWords, byHand } from "muster/accesses.js";
 import { go, nextPage, withQuery } from "muster/address.js";
 import { kept, post, read, readSeldom, Refusal } from "muster/api.js";
 import { element, empty, link, panel, row, rows, screenOf, table } from "muster/elements.js";
 import { button, confirmThen, field, textInput, writingForm } from "muster/forms.js";
 import { me } from "muster/header.js";
+import { failed, succeeded, underway } from "muster/notices.js";
 import { approval, below, downloadButton, reasons, since } from "muster/targets.js";
 import { repositoryOf } from "muster/titles.js";
 import { attributesInWords } from "muster/words.js";
 
 /** @import { DueReview } from "muster/answers.js" */
+/** @import { Notice } from "muster/notices.js" */
 
 /** The largest page of the API, which is also the most that one decision can name. */
 const PAGE = "100";
@@ -41,11 +43,12 @@ function targetRows(reviews) {
   });
 }
 
-/** The first reviews that wait for the caller. */
-export async function ownReviews() {
-  return me.has_reviews && me.person ? readSeldom("reviews", { limit: PAGE }) : { reviews: [], next_cursor: null };
+/** The first reviews that wait for the caller. @param {boolean} [isShown] the view shows reviews, so it needs the present ones */
+export async function ownReviews(isShown) {
+  return me.has_reviews && me.person ? readSeldom("reviews", { limit: PAGE }, isShown) : { reviews: [], next_cursor: null };
 }
 
+/** It has the answer that the header has just read. */
 export async function reviewPanel() {
   const { reviews, next_cursor } = await ownReviews();
   return reviews.length > 0 && panel("Accesses to review", next_cursor && link("#/reviews", "All that are due"), rows(targetRows(reviews)));
@@ -61,7 +64,8 @@ function decisionsButton(target) {
 export async function reviewsView(query) {
   const cursor = query.get("cursor");
   const [own, all] = await Promise.all([
-    readSeldom("reviews", { limit: PAGE, cursor }), readSeldom("reviews", { view: "all", limit: PAGE, cursor: query.get("others") }),
+    cursor ? read("reviews", { limit: PAGE, cursor }) : ownReviews(),
+    read("reviews", { view: "all", limit: PAGE, cursor: query.get("others") }),
   ]);
   const others = all.reviews.filter((one) => !one.may_decide);
   return screenOf("Reviews", decisionsButton(null),
@@ -76,7 +80,7 @@ export async function reviewsView(query) {
  * @param {string} verdict
  * @param {DueReview[]} chosen
  * @param {string} comment
- * @returns {Promise<string>} what has happened
+ * @returns {Promise<Notice>} what has happened
  */
 async function decide(verdict, chosen, comment) {
   const accesses = chosen.map(({ access: { subject_id, target_key }, version }) => ({ subject_id, target_key, version }));
@@ -84,9 +88,12 @@ async function decide(verdict, chosen, comment) {
   kept.clear();
   const refused = results.filter((one) => one.refusal);
   const count = accessesInWords(results.length - refused.length);
-  const done = verdict === "keep" ? `You kept ${count}.` : `Muster removes ${count} with its next merge.`;
-  return [refused.length < results.length && done, ...refused.map((one) => `No decision for ${one.subject_id}: ${one.refusal}.`)]
-    .filter(Boolean).join(" ");
+  const refusals = refused.map((one) => `No decision for ${one.subject_id}: ${one.refusal}.`).join(" ");
+  if (refused.length === results.length) return failed(refusals);
+  if (verdict === "keep") return refusals ? failed(`You kept ${count}. ${refusals}`) : succeeded(`You kept ${count}.`);
+
+  const removals = results.filter((one) => one.operation_id).map((one) => ({ ...one, name: `the removal of ${one.subject_id}` }));
+  return underway(`Muster removes ${count} with its next merge.`, removals, refusals);
 }
 
 /** @param {DueReview} review @param {HTMLElement} box */
@@ -96,7 +103,10 @@ function line(review, box) {
     ? element("label", { class: "check" }, box, access.subject_id, byHand(access))
     : [access.subject_id, " ", byHand(access), below("Another person decides.")];
   return [
-    person, [attributesInWords(access.attributes) || "none", below(access.expires_at && ["until ", day(access.expires_at)])],
+    person, [
+      attributesInWords(access.attributes) || "none", below(access.expires_at && ["until ", day(access.expires_at)]),
+      below(access.afterwards && ["then ", afterwardsInWords(access.afterwards)]),
+    ],
     [since(access), below(review.kept_at && ["last kept ", day(review.kept_at)])], approval(access), reasons(access),
     review.is_overdue ? overdue() : day(review.deadline),
   ];
@@ -127,7 +137,9 @@ function reviewForm(target, reviews) {
     if (verdict === "keep") return go(location.hash, await act());
     const names = element("p", {}, chosen.map(({ access }) => access.subject_id).join(", "));
     const effect = element("p", {}, "This needs no approval. Only a new request brings an access back.");
-    confirmThen(`Remove ${accessesInWords(chosen.length)} to ${target}?`, [names, effect], "Remove", act);
+    const returning = chosen.map(({ access: { subject_id, afterwards } }) => afterwards
+      && element("p", { class: "notice" }, `${subject_id} also loses what would return: `, afterwardsInWords(afterwards), "."));
+    confirmThen(`Remove ${accessesInWords(chosen.length)} to ${target}?`, [names, effect, ...returning], "Remove", act);
   });
   form.addEventListener("input", () => {
     const refused = form.querySelector("[role=alert]");
@@ -139,10 +151,16 @@ function reviewForm(target, reviews) {
 
 /** @param {string} target @param {URLSearchParams} query */
 export async function reviewView(target, query) {
-  const { reviews, next_cursor } = await read("reviews", { view: "all", target, limit: PAGE, cursor: query.get("cursor") });
+  const { reviews, next_cursor, is_forbidden, lacks_target } =
+    await read("reviews", { view: "all", target, limit: PAGE, cursor: query.get("cursor") });
+  if (is_forbidden) {
+    return screenOf(`Review ${target}`, null,
+      element("p", { class: "notice" }, "You may not see the reviews of this target: only its owners, readers and operators may."));
+  }
+  const none = lacks_target ? "Muster knows no target of this name that has access reviews." : "No review of this target is due.";
   return screenOf(`Review ${target}`, decisionsButton(target),
     reviews.length > 0 && element("p", { class: "quiet" }, "Keep the accesses that are still needed, and remove the others."),
-    reviews.length > 0 ? reviewForm(target, reviews) : empty("No review of this target is due."),
+    reviews.length > 0 ? reviewForm(target, reviews) : empty(none),
     nextPage("More persons", next_cursor && { cursor: next_cursor }),
     element("p", {}, link(`#/targets/${encodeURIComponent(target)}`, "All who have this target")));
 }

@@ -2,6 +2,7 @@
 
 import { nextPage, withQuery } from "muster/address.js";
 import { read, Refusal } from "muster/api.js";
+import { commitRow, recentSince } from "muster/commits.js";
 import { readValues, valueTables } from "muster/deploys.js";
 import { element, link, panel, rows, screenOf } from "muster/elements.js";
 import { field, searchForm, textInput } from "muster/forms.js";
@@ -18,6 +19,8 @@ const FOUND_MIN = 20;
 const READS_MAX = 5;
 const PERSONS_MAX = 10;
 const VALUES_MAX = "10";
+const FOUND_COMMITS_MAX = "20";
+const RECENT_COMMITS_MAX = "3";
 /** A search costs more than a list. */
 const AGAIN_MS = 30_000;
 /** A whole id in a line of a log, or a text that can be a part of an id. */
@@ -72,17 +75,24 @@ async function withCommit(search) {
   return null;
 }
 
+/** @param {Record<string, string>} query of `GET /values/commits` */
+async function byHand(query) {
+  const { commits, next_cursor } = await read("values/commits", query);
+  const more = next_cursor && link("#/edits", "All commits by hand");
+  return commits.length > 0 && panel("Commits by hand", more, rows(commits.map(commitRow)));
+}
+
 /** A section for each other kind of thing that has the text. @param {string} search */
 async function otherFinds(search) {
-  const [ids, commit, persons, values, { proposals }] = await Promise.all([
-    withId(search), withCommit(search), findPersons(search),
+  const [ids, commit, commits, persons, values, { proposals }] = await Promise.all([
+    withId(search), withCommit(search), byHand({ text: search, limit: FOUND_COMMITS_MAX }), findPersons(search),
     readValues([{ search, limit: VALUES_MAX }, { value: search, limit: VALUES_MAX }], 1).catch(nullIfRefused),
     read("proposals", { status: "OPEN", limit: "100" }),
   ]);
   const open = proposals.filter((one) =>
     [one.subject_id, one.target_key, one.requester, ...one.changes].join("\n").toLowerCase().includes(search.toLowerCase()));
   return [
-    ids, commit,
+    ids, commit, commits,
     persons.length > 0 && panel("Persons", persons.length > PERSONS_MAX && link(withQuery("#/targets", { search }), "More persons"),
       element("div", { class: "choices" }, persons.slice(0, PERSONS_MAX).map(personLink))),
     values && values.found.length > 0 && panel("Values now", values.more && link("#/deploys", "All values"), valueTables(values)),
@@ -107,9 +117,11 @@ function stateList(chosen) {
 export async function findView(query) {
   const filter = Object.fromEntries(FILTERS.map((name) => [name, query.get(name)]));
   filter.search &&= filter.search.replace(/^\.\//, "");
-  const [{ requests, next_cursor }, others] = await Promise.all([
+  const [{ requests, next_cursor }, found, recent] = await Promise.all([
     requestsFor({ ...filter, adopted: "false" }), filter.search && query.size === 1 ? otherFinds(filter.search) : [],
+    query.size === 0 && byHand({ since: recentSince(), limit: RECENT_COMMITS_MAX }),
   ]);
+  const others = recent ? [recent] : found;
   const kept = { subject: filter.subject, target: filter.target, break_glass: filter.break_glass };
   const limits = [kept.subject && `for ${kept.subject}`, kept.target && `for ${kept.target}`, kept.break_glass && "with break-glass"];
   const limit = limits.filter(Boolean).join(", ");

@@ -1,12 +1,13 @@
 // Who has access to a target.
 
-import { accessEnd, accessState, revokeButton } from "muster/accesses.js";
+import { accessEnd, accessState, endRoleButton, revokeButton } from "muster/accesses.js";
 import { nextPage, withQuery } from "muster/address.js";
 import { call, KEPT_MS, read } from "muster/api.js";
 import { behindNotices } from "muster/behind.js";
 import { element, empty, link, panel, row, rows, screenOf, table } from "muster/elements.js";
-import { button, problem } from "muster/forms.js";
-import { fill, isMe, seesAll } from "muster/header.js";
+import { button } from "muster/forms.js";
+import { isMe, me, seesAll } from "muster/header.js";
+import { showProblem } from "muster/notices.js";
 import { findOffers, nameSearch } from "muster/offers.js";
 import { quoted } from "muster/proposals.js";
 import { findPersons } from "muster/search.js";
@@ -42,7 +43,8 @@ export async function targetsView(query) {
     ? element("div", { class: "columns" },
       panel("Targets", null, rows(offers.map(targetRow), "No target found. ", exactly("targets"))),
       panel("Persons", null, rows(persons.map((person) => row(personLink(person), [])), "No person found. ", exactly("persons"))))
-    : rows(offers.map(targetRow), "There is no target to show here.");
+    : rows(offers.map(targetRow),
+      me.is_owner || seesAll() ? "There is no target to show here." : "You may not see who has access, because you own no target.");
   return screenOf("Who has access", seesAll() && csvButton(null), nameSearch("#/targets", "Target or person", query), found, more);
 }
 
@@ -65,7 +67,7 @@ export function downloadButton(text, address, name) {
       link(file, "", { download: name }).click();
       setTimeout(() => URL.revokeObjectURL(file), KEPT_MS);
     } catch (error) {
-      fill("#done", problem(error));
+      showProblem(error);
     }
   });
 }
@@ -106,7 +108,7 @@ export function reasons(access) {
  * @param {URLSearchParams} query
  */
 export async function holdersView(target, query) {
-  const [{ accesses, next_cursor, behind }, { offers: [offer] }] = await Promise.all([
+  const [{ accesses, next_cursor, behind, is_partial }, { offers: [offer] }] = await Promise.all([
     read("accesses", { target, limit: "100", cursor: query.get("cursor") }),
     read("offers", { target, view: "review" }),
   ]);
@@ -115,18 +117,19 @@ export async function holdersView(target, query) {
   const lines = accesses.map((access) => [
     [personLink(access.subject_id), " ", ...accessState(access)], attributesInWords(access.attributes),
     [since(access), below(mergeRequestLink(access.merge_request))], accessEnd(access), approval(access), reasons(access),
-    mayRemove(access) && revokeButton(access),
+    (access.may_end_role || mayRemove(access))
+      && element("div", { class: "buttons" }, endRoleButton(access), mayRemove(access) && revokeButton(access)),
   ]);
   return screenOf(withRepository(`Who has ${target}`, offer), lines.length > 0 && csvButton(target),
     behindNotices(behind?.filter(({ partition }) => !offer || partition === offer.partition)),
     offer?.access_count !== undefined
       && element("p", { class: "quiet" }, counted(offer.access_count, "person"), " · ", ownersInWords(offer)),
-    !seesAll() && !offer?.is_owner && element("p", { class: "notice" },
-      "You are not an owner of this target. The list has only your own access, and those that you requested."),
+    is_partial && element("p", { class: "notice" }, "You may not see who has this target: only its owners, readers and operators may.",
+      lines.length > 0 && " The list has only your own access, and those that you requested."),
     lines.length > 0
       ? element("div", { class: "holders" },
         table(["Person", "Role", "Since", "End", "Approved by", "Reason", ""], lines, `Accesses to ${target}`))
-      : empty("Muster knows no access to this target."),
+      : !is_partial && empty("Muster knows no access to this target."),
     nextPage("More persons", next_cursor && { cursor: next_cursor }),
     element("p", {}, link(withQuery("#/find", { target }), "Requests for this target")));
 }

@@ -63,15 +63,10 @@ export function shownValue(value) {
   return value.value === null ? "not shown" : code(value.value);
 }
 
-/** Whether a held change has returned to a value that its key had before. @param {HistoryEntry} entry @param {HistoryEntry[]} changes */
-function isRollback(entry, changes) {
-  return entry.is_hold && changes.slice(changes.indexOf(entry) + 1).some(({ key, old }) => key === entry.key && old === entry.new);
-}
-
 /** @param {PresentValue} value @param {HistoryEntry[]} changes */
 function presentRow(value, changes) {
   const last = changes.find(({ key, operation_id }) => key === value.key && operation_id === value.operation_id);
-  const undoesHold = value.holds.length > 0 && last?.is_hold && last.old !== last.new && !isRollback(last, changes);
+  const undoesHold = value.holds.length > 0 && last && value.rolled_back_from !== undefined && !last.is_rollback;
   const mayAct = value.may_hold && value.key !== "";
   return element("li", {},
     element("div", {}, value.key && [element("a", { href: historyAddress(value) }, code(value.key)), " "],
@@ -88,7 +83,7 @@ function historyRow(entry, present, changes) {
   const own = changes.filter(({ key }) => key === entry.key);
   const next = own[own.indexOf(entry) - 1];
   const isOther = entry.new === null ? Boolean(next && entry.merge_sha) : entry.new !== value?.value;
-  const wasRolledBack = next && isRollback(next, changes);
+  const wasRolledBack = Boolean(next?.is_rollback);
   const back = value?.may_hold && value.key !== "" && isOther && returnButton(value, entry, wasRolledBack);
   if (!entry.operation_id) {
     const commit = entry.merge_sha && ["commit ", shortCommit(entry.merge_sha)];
@@ -98,7 +93,7 @@ function historyRow(entry, present, changes) {
     ago(entry.at), `by ${entry.by}`, entry.sequence !== null && `build ${entry.sequence}`,
     entry.merge_sha && shortCommit(entry.merge_sha), linked(entry.reason),
   ], entry.apply && applyInWords(entry.apply).label,
-  entry.is_hold && state(isRollback(entry, changes) ? "rollback" : "with a hold", "none"), back);
+  entry.is_hold && state(entry.is_rollback ? "rollback" : "with a hold", "none"), back);
 }
 
 /** @param {URLSearchParams} query */

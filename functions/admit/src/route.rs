@@ -11,8 +11,9 @@ use crate::admission::{post_batch, post_request};
 use crate::caller::Caller;
 use crate::caller::identity;
 use crate::caller::sight::Act;
-use crate::routes::access::{accesses, decisions, offers, proposals, reviews};
+use crate::routes::access::{accesses, decisions, offers, proposals, reviews, temporary_roles};
 use crate::routes::follow::{batches, history, requests};
+use crate::routes::promotions;
 use crate::routes::start::{download, me, page, public, repositories, sign_in};
 use crate::routes::values;
 use crate::routes::values::holds;
@@ -52,21 +53,25 @@ routes! { |state, caller, id, request|
     "GET" "/requests" => requests::list(state, caller, request),
     "POST" "/requests" => post_request::admit(state, caller, request),
     "POST" "/requests/batch" => post_batch::admit(state, caller, request),
-    "GET" "/requests/{id}" => requests::show(state, caller, id),
+    "GET" "/requests/{id}" => requests::show(state, caller, id, request),
     "DELETE" "/requests/{id}" => requests::withdraw(state, caller, id),
     "GET" "/proposals" => proposals::list(state, caller, request),
     "GET" "/proposals/{id}" => proposals::show(state, caller, id),
     "DELETE" "/proposals/{id}" => proposals::withdraw(state, caller, id),
     "POST" "/proposals/{id}/decisions" => decisions::decide(state, caller, id, request),
+    "GET" "/promotions/{id}" => promotions::show(state, caller, id),
+    "POST" "/promotions/{id}/decisions" => promotions::decide(state, caller, id, request),
     "GET" "/holds" => holds::list(state, caller),
     "DELETE" "/holds/{id}" => holds::release(state, caller, id, request),
     "GET" "/values" => values::list(state, caller, request),
     "GET" "/values/history" => values::history::show(state, caller, request),
+    "GET" "/values/commits" => values::commits::list(state, caller, request),
     "GET" "/values/rollback" => values::rollback::plan(state, caller, request),
     "GET" "/offers" => offers::list(state, caller, request),
     "GET" "/repositories" => repositories::list(state, request),
     "GET" "/me" => me::show(state, caller),
     "GET" "/accesses" => accesses::list(state, caller, request),
+    "DELETE" "/temporary-roles/{id}" => temporary_roles::end(state, caller, id, request),
     "GET" "/reviews" => reviews::list(state, caller, request),
     "GET" "/reviews/decisions" => reviews::decisions(state, caller, request),
     "POST" "/reviews/decisions" => reviews::decide(state, caller, request),

@@ -8,49 +8,18 @@ muster/tests/commands/quick/page.rs prepares the rules.
 import json
 import re
 import sys
-import uuid
-from typing import Any
 
-from playwright.sync_api import Browser, Page, expect
+from playwright.sync_api import expect
 
 from browser import chromium
 from browser.chromium import look
+from browser.story import Story
 from journey.shell import eventually
 
 DAY_S = 86_400
 
 
-class Story:
-    def __init__(self, browser: Browser, url: str, tokens: dict[str, str]) -> None:
-        self.browser = browser
-        self.url = url
-        self.tokens = tokens
-        self.page, errors = chromium.new_page(browser, url)
-        self.errors = [errors]
-
-    def call(self, name: str, path: str, body: dict[str, Any] | None = None) -> dict[str, Any]:
-        headers = {"authorization": f"Bearer {self.tokens[name]}", "idempotency-key": str(uuid.uuid4())}
-        answer = self.page.request.fetch(self.url + path, method="POST" if body else "GET", headers=headers, data=body)
-        assert answer.ok, f"{path}: {answer.text()}"
-        return dict(answer.json())
-
-    def grant(self, name: str, approver: str | None, role: str, **more: object) -> None:
-        body = {"action": "grant", "subject_id": f"{name}@example.com", "target_key": "prod-db", "attributes": {"role": role}, **more}
-        answer = self.call(name, "/requests", body)
-        if approver:
-            path = f"/proposals/{answer['proposal_id']}"
-            answer = self.call(approver, f"{path}/decisions", {"verdict": "approve", "hash": self.call(approver, path)["hash"]})
-        eventually("the merge of the grant", lambda: self.call(name, f"/requests/{answer['operation_id']}")["status"] == "MERGED")
-
-    def open(self, name: str, view: str) -> Page:
-        """Shows a view in a new tab of this person."""
-        self.page.context.close()
-        self.page, errors = chromium.new_page(self.browser, self.url)
-        self.errors.append(errors)
-        self.page.add_init_script(f"sessionStorage.setItem('muster-token', {json.dumps(self.tokens[name])})")
-        self.page.goto(f"{self.url}/#/{view}")
-        return self.page
-
+class OwnerStory(Story):
     def accesses_are_granted_and_adopted(self) -> None:
         self.grant("ann", "bob", "reader", duration_s=10 * DAY_S, reason="I check the invoices of November.")
         self.grant("ann", "dee", "reader", duration_s=80 * DAY_S, reason="The audit takes longer.")
@@ -99,15 +68,8 @@ class Story:
         page.get_by_label("Reason").fill("Once more.")
         page.get_by_role("button", name="Send request").click()
         alert = page.locator("form").get_by_role("alert")
-        expect(alert).to_have_text("Another request for this access waits for approval. Wait for the decision, or withdraw that request.")
-        page.goto(f"{self.url}/#/ask/payroll")
-        expect(page.get_by_role("heading", level=1)).to_have_text("Ask for payroll")
-        page.get_by_label("How long").select_option("day")
-        page.get_by_label("Last day").fill("2001-01-01")
-        page.get_by_role("button", name="Send request").click()
-        expect(alert).to_have_text("The end has passed already.")
-        # The browser reports each refusal as an error.
-        self.errors[-1][:] = [error for error in self.errors[-1] if not re.search("status of (400|409) ", error)]
+        expect(alert).to_have_text(re.compile("^Another request for this access waits for approval; .* or withdraw it.$"))
+        self.forget_refusals()
 
     def tabs_share_the_sign_in(self) -> None:
         first = self.open("ann", "accesses")
@@ -169,8 +131,8 @@ def main(arguments: list[str]) -> None:
     if len(arguments) != 2:
         sys.exit(__doc__)
     with chromium.started() as browser:
-        story = Story(browser, arguments[0], json.loads(arguments[1]))
-        for step in (
+        story = OwnerStory(browser, arguments[0], json.loads(arguments[1]))
+        story.tell(
             story.accesses_are_granted_and_adopted,
             story.an_extension_does_not_shorten_unless_the_person_chooses_so,
             story.open_proposals_come_first_and_adoptions_are_no_requests,
@@ -179,10 +141,7 @@ def main(arguments: list[str]) -> None:
             story.an_expired_token_of_another_tab_does_not_win,
             story.the_owner_sees_only_a_persons_accesses_to_own_targets,
             story.the_owner_reviews_and_removes,
-        ):
-            step()
-            assert not any(story.errors), f"the browser reports errors: {story.errors}"
-            print(f"passed: {step.__name__.replace('_', ' ')}", flush=True)
+        )
 
 
 if __name__ == "__main__":

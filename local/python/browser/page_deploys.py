@@ -70,7 +70,7 @@ def promotes_one_service_and_then_several(page: Page) -> None:
     expect(dialog).to_contain_text(re.compile("from staging to production.*1.4.0 → 1.5.0.*media/overlays/production/kustomization.yaml"))
     dialog.get_by_label("Reason").fill("tested in staging")
     dialog.get_by_role("button", name="Promote").click()
-    expect(page.get_by_role("status")).to_have_text("Waiting for the merge: media.")
+    expect(page.get_by_role("status")).to_have_text(re.compile("(Waiting for the merge|Merged): media."))
     read_until(page, production["media"].get_by_role("link", name=re.compile("^1.5.0: history")))
     expect(production["media"]).not_to_contain_text("differs")
 

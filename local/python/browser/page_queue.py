@@ -31,6 +31,10 @@ def sees_that_only_the_bad_change_of_the_burst_fails(page: Page) -> None:
     failed = attention.get_by_role("link", name="checkout · dev, staging · 3.1.0 → 3.2.0-broken")
     expect(failed).to_have_attribute("title", re.compile("apps/checkout/overlays/dev/kustomization.yaml"))
     expect(page.locator(".queue > *").first).to_have_attribute("aria-label", "Needs attention")
+    [batch] = [one for one in api(page, "batches?partition=apps&status=FAILED")["batches"] if one["member_count"] > 1][-1:]
+    page.evaluate(f"location.hash = '#/batch/{batch['batch_id']}'")
+    expect(page.get_by_role("listitem").filter(has_text="now merged").first).to_contain_text("sent back to the queue")
+    look(page, "failed batch")
     open_view(page, "Deploys")
     expect(attention).to_contain_text("checkout · staging")
     expect(page.locator("tbody tr").first).to_have_text(re.compile(r"^checkout3\.1\.0.*→ 3\.2\.0-broken failed.*3\.1\.0"))
@@ -43,6 +47,8 @@ def reads_who_must_act(page: Page) -> None:
     status = api(page, "status?view=queue")
     members = {"count": 3, "requests": api(page, "requests?search=cart&limit=2")["requests"]}
     batch = {"batch_id": "9", "status": "RUNNING", "step": "pipeline_underway", "age_s": 20, "merge_request": {"iid": "9", "url": None}}
+    batch["step_in_words"] = "its pipeline is running"
+    closing = {"fail_code": "failed_alone", "step_in_words": "Muster is closing the batch", "explanation": "a job failed"}
     running = {"members": members, "usual_s": 60, "note": None, "checks": ["ci/lint"]}
     search = {"batch_id": "8", "suspects": members, "cleared": {"count": 5, "requests": []}}
     review = {"running": {**running, "note": "it is merged when rita approves"}}
@@ -51,6 +57,7 @@ def reads_who_must_act(page: Page) -> None:
         ({"frozen": {"until_local": "Mon 08:00"}}, {}, "The freeze ends by itself on Mon 08:00. Only an operator"),
         ({"active_batch": {**batch, "step": "waits_for_approval"}}, review, "A reviewer must act.*when rita approves(?!.*ends in)"),
         ({"active_batch": {**batch, "status": "BLOCKED"}}, {}, "An operator must check batch 9"),
+        ({"active_batch": {**batch, **closing}}, {}, "Muster is closing the batch: a job failed(?!.*ends in)"),
         ({}, {"search": search}, "Batch 8 has failed.*Suspects 3.*cart · .*Cleared 5"),
     ]
     lane = page.get_by_role("article")

@@ -243,6 +243,8 @@ def finds_an_id_a_value_and_a_file(page: Page) -> None:
 
 def chooses_a_role_and_sees_an_entry_by_hand(page: Page) -> None:
     """The places of the samples take any role, and nobody edits their files. So the test adds both to real answers."""
+    page.evaluate("location.hash = '#/ask/payroll'")
+    expect(page.get_by_label("Role")).to_have_attribute("required", "")
     [offer] = api(page, "offers?target=wiki")["offers"]
     by_hand = {"commit": "1234abcd" * 5, "author": "finn", "confirmed": False}
     answer(page, r"/offers\?target=wiki$", {"offers": [{**offer, "roles": ["maintainers", "members"]}]})
@@ -268,7 +270,8 @@ def reads_the_edits_in_git(page: Page) -> None:
 
     page.route("**/ops", log)
     read_again(page)
-    expect(page.locator("main li")).to_have_text([re.compile("^carl in coreremoved by hand"), re.compile("has moved to.*moved$")])
+    edits = page.get_by_role("region", name="Accesses and moved files").get_by_role("listitem")
+    expect(edits).to_have_text([re.compile("^carl in coreremoved by hand"), re.compile("has moved to.*moved$")])
     look(page, "edits in Git")
 
 
@@ -282,26 +285,23 @@ def sees_the_remove_button_on_a_small_screen(page: Page) -> None:
 
 
 def reads_problems_in_the_words_of_the_page(page: Page) -> None:
-    """The test answers for the server, so that the page gets each form of a problem and of a wait."""
+    """The test answers for the server, so that the page gets each form of a reason and of a wait."""
     request = api(page, "requests?search=reports")["requests"][0]
     path = f"requests/{request['operation_id']}"
-    waits = {"reason": "paused", "about_s": None, "paused_by": "olga@example.com", "pause_reason": "release freeze", "position": 3}
-    missing = 'apps/reports.yaml: the file does not exist; send "create" to make it'
-    superseded = {"code": "superseded", "explanation": "a newer request sets the same places", "message": "the newer request 1 sets …"}
-    withdrawn = {"status": "WITHDRAWN", "message": "the job of another request failed", "failed_job": None}
+    pause = "olga has paused `apps` until 2027-01-01T09:50:00.000000Z: release freeze"
+    waits = {"reason": pause, "about_s": None, "paused_by": "olga", "position": 3}
+    failed = {"why": f"the pipeline failed: {request['merge_request']['url']}", "next_for_person": "The CI itself may be the cause."}
     for members, words in (
-        ({"status": "WAITING", "waits": waits}, "Paused by olga@example.com: release freeze. It is number 3 in the queue."),
+        ({"status": "WAITING", "waits": waits}, r"because olga has paused apps until [^T]*09:50.*freeze\. It is number 3 in the queue\.$"),
         ({"status": "WAITING", "waits": {**waits, "warning": "a key of this change is held"}}, "freeze. A key of this change is"),
-        ({"status": "REJECTED", "code": "edit_refused", "message": missing}, "the file does not exist"),
-        ({"status": "CLOSED", **superseded}, re.compile(r"^A newer request sets the same keys\.$")),
-        ({**withdrawn, "code": "target_red", "explanation": "the branch is broken"}, re.compile(r"^The branch is broken\.$")),
-        ({**withdrawn, "code": "pipeline_failed", "explanation": "the pipeline failed"}, None),
+        ({"status": "FAILED", **failed}, r"^The pipeline failed: merge request !\d+\.\s*The CI itself may be the cause\.$"),
+        ({"status": "WITHDRAWN", "message": "the job of another request failed"}, None),
     ):
-        answer(page, f"/{path}$", {**request, "code": None, "explanation": None, "message": None, **members})
+        answer(page, f"/{path}$", {**request, "why": None, "next_for_person": None, "failed_job": None, **members})
         page.goto(f"{page.url.split('#')[0]}#/{path.replace('requests', 'request')}")
         read_again(page)
         if words:
-            expect(page.locator("main .notice")).to_contain_text(words)
+            expect(page.locator("main .notice")).to_contain_text(re.compile(words))
         else:
             expect(page.get_by_role("heading", level=1)).to_contain_text("withdrawn")
             expect(page.locator("main .notice")).to_have_count(0)

@@ -48,6 +48,7 @@ class Repository(Gitea):
         self.clone_url = f"{self.forge_url}/acme/{name}.git"
         self.path = f"/repos/acme/{name}"
         self.ci_lock = threading.Lock()
+        self.ci_result = "success"
         self.api("POST", "/orgs/acme/repos", {"name": name, "auto_init": True, "readme": "Default", "default_branch": "main"})
         files = [{"operation": "create", "path": path, "content": base64.b64encode(text.encode()).decode()} for path, text in texts.items()]
         self.api("POST", f"{self.path}/contents", {"files": files})
@@ -118,14 +119,21 @@ class Repository(Gitea):
         with self.ci_lock:
             yield
 
+    @contextlib.contextmanager
+    def with_broken_ci(self) -> Iterator[None]:
+        """Each pull request fails meanwhile."""
+        self.ci_result = "failure"
+        yield
+        self.ci_result = "success"
+
     def run_ci(self, until: threading.Event) -> None:
-        """Passes every pull request. It tries again after an error, because Muster may delete a branch at any time."""
+        """Reports on every pull request. It tries again after an error, because Muster may delete a branch at any time."""
         checked: set[str] = set()
         while not until.wait(0.3):
             try:
                 with self.ci_lock:
                     for commit in {one["head"]["sha"] for one in self.pull_requests("open")} - checked:
-                        self.api("POST", f"{self.path}/statuses/{commit}", {"context": CHECK, "state": "success"})
+                        self.api("POST", f"{self.path}/statuses/{commit}", {"context": CHECK, "state": self.ci_result})
                         checked.add(commit)
             except OSError as error:
                 print(f"the CI tries again: {error}", flush=True)

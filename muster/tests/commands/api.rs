@@ -142,6 +142,16 @@ async fn every_route_responds_as_the_api_description_says() {
         contract.call(&server, get.clone(), route, route, None, 400).await;
         contract.call(&server, get.clone(), route, &format!("{route}?path=access/none.yaml"), None, 404).await;
     }
+    journey.forge.push_as("dora", "main", &[("access/cart.yaml", Some("tag: v2\n"))], "By hand").await.expect("a push");
+    assert_eq!(server.run(&["adopt", "--reason", "a commit by hand"]).await.code, Some(0));
+    let by_hand = contract.call(&server, get.clone(), "/values/commits", "/values/commits", None, 200).await;
+    assert_eq!(by_hand["commits"][0]["values"][0]["new"], "v2", "{by_hand}");
+    assert_eq!(server.run(&["grant", "eve@example.com", "billing-db", "--role", "admin", "--for", "1h", "--wait"]).await.code, Some(0));
+    let temporary = contract.call(&server, get.clone(), "/accesses", "/accesses?subject=eve@example.com", None, 200).await;
+    let role = format!("/temporary-roles/{}", temporary["accesses"][0]["operation_id"].as_str().expect("an id"));
+    let ending = contract.call(&server, Method::DELETE, "/temporary-roles/{operation_id}", &role, None, 201).await;
+    assert_eq!(server.run(&["watch", ending["operation_id"].as_str().expect("an id")]).await.code, Some(0));
+    contract.call(&server, Method::DELETE, "/temporary-roles/{operation_id}", &role, None, 404).await;
     let hold = format!("/holds/{}", hold["operation_id"].as_str().expect("an id"));
     for status in [200, 404] {
         contract.call(&server, Method::DELETE, "/holds/{operation_id}", &hold, None, status).await;

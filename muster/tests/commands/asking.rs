@@ -189,3 +189,22 @@ async fn a_request_in_an_idle_partition_lands_without_the_schedule() {
     }
     assert_eq!(server.end().await, Some(0));
 }
+
+#[tokio::test]
+async fn a_revoke_ends_only_the_temporary_role_or_says_what_else_it_removes() {
+    let journey = Journey::new().await;
+    let server = Server::start(&journey, &[]).await;
+    let said = async |line: &str, code: i32, words: &str| {
+        let done = server.run(&line.split(' ').collect::<Vec<_>>()).await;
+        assert!(done.code == Some(code) && format!("{}{}", done.out, done.err).contains(words), "{line}: {done:?}");
+    };
+
+    said("grant ann db --role writer --wait", 0, "MERGED").await;
+    said("revoke ann db --only-temporary", 4, "no earlier role returns").await;
+    said("grant ann db --role admin --for 1h --wait", 0, "MERGED").await;
+    said("revoke ann db --only-temporary --wait", 0, "end the temporary role of ann in db, then writer").await;
+    said("accesses --target db", 0, "role: writer").await;
+
+    said("grant ann db --role admin --for 1h --wait", 0, "MERGED").await;
+    said("revoke ann db --wait", 0, "This also removes what would have returned: writer.").await;
+}

@@ -8,3 +8,4 @@ pub mod logins;
 pub mod recorded;
 pub mod renames;
 pub mod reviews;
+pub mod temporary_role;

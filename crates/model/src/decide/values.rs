@@ -3,6 +3,7 @@
 pub mod apply;
 pub mod changed;
 pub mod environments;
+pub mod gap;
 pub mod moves;
 pub mod order;
 pub mod secrets;

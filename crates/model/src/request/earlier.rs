@@ -39,10 +39,16 @@ impl GrantChange {
         if self.is_temporary { self.earlier_at(end).or(self.by_hand()) } else { None }
     }
 
-    /// The last of the states that return, one after the other, if this grant ends at this time.
+    /// The states that return, one after the other, if this grant ends at this time.
+    pub fn all_after(&self, end: Moment) -> impl Iterator<Item = &Earlier> {
+        fn next(grant: &GrantChange, end: Moment) -> Option<&Earlier> {
+            grant.after(end).filter(|state| state.expires_at != Some(Moment::EPOCH))
+        }
+        std::iter::successors(next(self, end), |state| next(&state.granted, state.expires_at?))
+    }
+
     pub fn last_after(&self, end: Moment) -> Option<&Earlier> {
-        let next = self.after(end).filter(|state| state.expires_at != Some(Moment::EPOCH))?;
-        next.expires_at.and_then(|end| next.granted.last_after(end)).or(Some(next))
+        self.all_after(end).last()
     }
 
     /// The temporary state that this grant has replaced before its end.

@@ -5,3 +5,4 @@ pub(crate) mod decisions;
 pub(crate) mod offers;
 pub(crate) mod proposals;
 pub(crate) mod reviews;
+pub(crate) mod temporary_roles;

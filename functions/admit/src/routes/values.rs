@@ -1,6 +1,9 @@
 //! The routes below `/values`, and what they show of a present value.
 
+pub(crate) mod asked;
+pub(crate) mod commits;
 mod file;
+mod gaps;
 pub(crate) mod history;
 pub(crate) mod holds;
 mod inherited;
@@ -14,6 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use api::apply::Apply;
 use api::deploys::{HoldOfValue, PresentValue, WaitingValue};
+use edits::Edit;
 use model::decide::values::changed::Landed;
 use model::decide::values::order::{Mark, Stage};
 use model::ids::OperationId;
@@ -45,14 +49,24 @@ struct Open {
 }
 
 impl Open {
-    async fn read(store: &Store, changes: &[&Landed]) -> Result<Self, StoreError> {
-        let mut waiting = marks::of_paths(store, &changes.iter().map(|change| change.path.as_str()).collect()).await?;
+    /// `later_files` can override the values of these changes.
+    async fn read(store: &Store, changes: &[&Landed], later_files: &[&str]) -> Result<Self, StoreError> {
+        let paths = changes.iter().map(|change| change.path.as_str()).chain(later_files.iter().copied()).collect();
+        let mut waiting = marks::of_paths(store, &paths).await?;
         waiting.sort_by_key(|mark| mark.created_at);
         let failed = waiting.iter().filter(|mark| mark.stage() == Stage::Failed && !mark.is_withdrawn).cloned().collect();
         waiting.retain(|mark| matches!(mark.stage(), Stage::Proposed | Stage::Waiting | Stage::InBatch));
         let requests: BTreeSet<&OperationId> = changes.iter().filter_map(|change| change.operation_id.as_ref()).collect();
         let applies = apply::of_requests(store, &Vec::from_iter(requests)).await?;
         Ok(Self { waiting, failed, holds: marks::holds(store).await?, applies })
+    }
+
+    /// The files and the keys that waiting and failed changes set on this branch, as far as the caller may read them.
+    fn places(&self, sight: &Sight<'_>, branches: &Branches, branch: &str) -> Vec<(&str, &Edit)> {
+        let on_branch = self.waiting.iter().chain(&self.failed).filter(|mark| branches.of(&mark.partition_key) == branch);
+        let readable = on_branch.filter(|mark| sight.reads_values(&mark.partition_key, &mark.target_key, &mark.path));
+        let places = readable.flat_map(|mark| mark.places.iter().flatten().map(|place| (mark.path.as_str(), place)));
+        places.filter(|(_, place)| place.action == edits::Action::Unset).collect()
     }
 
     fn shown(&self, view: &View<'_>, branches: &Branches, landed: &Landed) -> PresentValue {

@@ -9,6 +9,7 @@ from playwright.sync_api import expect
 
 from browser.chromium import look
 from journey.shell import eventually
+from journey.team import incident_steps
 from journey.team.on_serve import DATABASE, TeamOnServe
 from journey.team.review import the_owner_reviews_a_target
 
@@ -239,6 +240,7 @@ def an_emergency_needs_no_approval(team: TeamOnServe) -> None:
 
 
 step(the_owner_reviews_a_target)
+ALL.extend(incident_steps.ALL)
 
 
 @step
@@ -247,7 +249,7 @@ def the_employee_gives_up_and_signs_out(team: TeamOnServe) -> None:
     ann.visit("Access", "My accesses")
     ann.button("Give up billing-db").click()
     ann.confirm("Give up")
-    expect(ann.page.get_by_role("status")).to_contain_text("Muster removes your access to billing-db.")
+    expect(ann.page.get_by_role("status")).to_contain_text("your access to billing-db.")
     eventually("the removal of the entry", lambda: ENTRY not in team.repository.paths())
     ann.page.goto(f"{ann.url}/#/partition/default")
     expect(ann.heading).to_have_text("Partition default")

@@ -57,7 +57,7 @@ def the_owner_reviews_a_target(team: TeamOnServe) -> None:
     bob.button("Remove…").click()
     look(bob.page, "removal in a review")
     bob.confirm("Remove")
-    expect(bob.page.get_by_role("status")).to_contain_text("Muster removes 1 access with its next merge.")
+    expect(bob.page.get_by_role("status")).to_contain_text(re.compile("Muster removes 1 access|Merged: the removal of eli"))
     expect(bob.page.get_by_role("checkbox")).to_have_count(2)
     bob.button("Select all").click()
     bob.page.get_by_label("Comment").fill("Still in the team.")

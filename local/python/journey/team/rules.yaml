@@ -44,6 +44,23 @@ rules:
     approvers: [bob@example.com]
     approvals: 0
     review_every: 90d
+  - name: lab-members
+    actions: [grant]
+    targets: [lab]
+    callers: [operators]
+    subjects: ["*"]
+    roles: [writer]
+  - name: lab
+    actions: [grant]
+    targets: [lab]
+    callers: ["person:cy@example.com"]
+    roles: [admin]
+    longest: 8h
+    approvers: [bob@example.com]
+  - name: deploy
+    actions: [change]
+    callers: [operators]
+    paths: [apps/]
   - name: give-back
     actions: [revoke]
     targets: ["*"]

@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
-use crate::commands::base::access_list::{access_table, all_pages, approvers, reasons, role};
+use crate::commands::base::access_list::{access_table, all_pages, approvers, reasons, role, with_afterwards};
 use crate::commands::base::options;
 use crate::commands::base::repository::Served;
 use crate::moment::from_now;
@@ -71,10 +71,18 @@ pub async fn accesses(client: &Client, wanted: Accesses, screen: &Screen) -> Res
     let shown = screen.typed_answer(&Value::Array(found), |found: Vec<Access>, screen| {
         if !screen.is_terminal() {
             screen.table(&HEADINGS_FOR_PROGRAMS, found.iter().map(row_for_programs));
-        } else if found.is_empty() {
-            screen.say("No accesses found. The list has only those that you may see.");
-        } else {
+            return;
+        }
+        if !found.is_empty() {
             screen.table(&HEADINGS, found.iter().map(|access| row_for_people(access, &served)));
+        }
+        match (found.is_empty(), all.is_partial) {
+            (true, true) => {
+                screen.say("There is no access that you may see. Only owners, readers and operators see those of other persons.")
+            }
+            (true, false) => screen.say("No accesses found."),
+            (false, true) => screen.say("\nThe list has only the accesses that you may see."),
+            (false, false) => {}
         }
     });
     client.understood(shown).await
@@ -86,7 +94,7 @@ fn row_for_people(access: &Access, served: &Served) -> [String; 7] {
         served.label(Some(&access.partition)).after(&access.target_key),
         access.status.clone(),
         role(access),
-        access.expires_at.as_deref().map_or_else(|| "never".to_owned(), minute),
+        with_afterwards(access.expires_at.as_deref().map_or_else(|| "never".to_owned(), minute), &access.afterwards),
         approvers(access),
         reasons(access),
     ]

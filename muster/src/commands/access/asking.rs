@@ -14,7 +14,7 @@ use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
 use crate::commands::base::repository::WhichRepository;
 use crate::commands::base::send_request::Sending;
-use crate::commands::base::{describe, lists, options};
+use crate::commands::base::{access_list, describe, lists, options};
 use crate::input;
 use crate::moment::{at, seconds_until};
 use crate::screen::Screen;
@@ -25,9 +25,9 @@ pub struct Asking {
     #[arg(long, value_name = "FILE")]
     change: Option<PathBuf>,
     #[command(flatten)]
-    repository: WhichRepository,
+    pub(super) repository: WhichRepository,
     #[command(flatten)]
-    sending: Sending,
+    pub(super) sending: Sending,
 }
 
 /// Reads a change from a file, or from the standard input.
@@ -91,16 +91,23 @@ fn at_its_end(request: &NewRequest) -> Option<String> {
     Some(words.to_owned())
 }
 
-/// A note if the grant keeps the end of the access, or has an earlier one. The caller must be allowed to read the access.
+/// A note if the grant keeps the end of the access or has an earlier one, and if a revoke takes away a role that would have returned.
+/// The caller must be allowed to read the access.
 async fn about_present_end(client: &Client, request: &NewRequest) -> Option<String> {
-    if request.action != Action::Grant || request.temporary || request.expires_at.as_deref() == Some("never") {
+    if request.temporary || request.expires_at.as_deref() == Some("never") {
         return None;
     }
     let filters = [("subject", Some(request.subject_id.clone())), ("target", Some(request.target_key.clone()))];
-    let present_end = lists::accesses(client, &filters, 1).await.ok()?.pop()?.expires_at;
+    let access = lists::accesses(client, &filters, 1).await.ok()?.pop()?;
+    if request.action == Action::Revoke {
+        let roles = access_list::afterwards(&access.afterwards)?;
+        return Some(format!("This also removes what would have returned: {roles}. --only-temporary ends only a temporary role."));
+    }
+
+    let present_end = access.expires_at;
     let Some(asked) = &request.expires_at else {
-        let end = at(&present_end?);
-        return Some(format!("The present end stays: {end}. If --for has set it, an earlier role returns then. --until sets another end."));
+        let end = access_list::with_afterwards(at(&present_end?), &access.afterwards);
+        return Some(format!("The present end stays: {end}. --until sets another end."));
     };
     let asked = Moment::parse(asked).ok()?;
     let present = match present_end {

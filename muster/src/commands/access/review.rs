@@ -53,8 +53,11 @@ pub async fn review(client: &Client, review: &Review, screen: &Screen) -> Result
         put(&decision_table(client, target).await?);
         return Ok(());
     }
-    let ReviewPage { reviews: due, lacks_target, .. } = due(client, target, if review.all { "all" } else { "inbox" }).await?;
+    let ReviewPage { reviews: due, lacks_target, is_forbidden, .. } = due(client, target, if review.all { "all" } else { "inbox" }).await?;
     let cause = match target {
+        Some(target) if is_forbidden => {
+            Some(format!("Muster knows no target {target} with reviews that you may see. Only its owners, readers and operators see them."))
+        }
         Some(target) if lacks_target => Some(format!(
             "Muster knows no target {target} with reviews that you may see. Check the spelling, and that its rule has review_every."
         )),
@@ -123,7 +126,7 @@ async fn due(client: &Client, target: Option<&str>, view: &str) -> Result<Review
         found.extend(page.reviews);
         cursor = page.next_cursor;
         if cursor.is_none() {
-            return Ok(ReviewPage { reviews: found, lacks_target: page.lacks_target, next_cursor: None });
+            return Ok(ReviewPage { reviews: found, lacks_target: page.lacks_target, is_forbidden: page.is_forbidden, next_cursor: None });
         }
     }
 }

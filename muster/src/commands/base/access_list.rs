@@ -1,12 +1,13 @@
 //! Reads the list of accesses, and words its cells.
 
 use admit::csv;
-use api::accesses::{Access, AccessPage};
-use serde_json::Value;
+use api::accesses::{Access, AccessPage, ReturningAccess};
+use serde_json::{Map, Value};
 
 use super::options;
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Call, Client};
+use crate::moment::at;
 
 /// The API's largest page.
 const PAGE: &str = "100";
@@ -23,7 +24,7 @@ pub fn access_table(all: &AccessPage<Value>) -> String {
 /// # Errors
 /// If a call fails.
 pub async fn all_pages(client: &Client, filters: &[(&'static str, Option<String>)]) -> Result<AccessPage<Value>, Failure> {
-    let mut all = AccessPage { accesses: Vec::new(), next_cursor: None, behind: Vec::new(), renamed_to: None };
+    let mut all = AccessPage { accesses: Vec::new(), next_cursor: None, behind: Vec::new(), renamed_to: None, is_partial: false };
     let mut cursor = None;
     loop {
         let mut query: Vec<(&str, String)> = filters.iter().filter_map(|(name, value)| Some((*name, value.clone()?))).collect();
@@ -35,6 +36,7 @@ pub async fn all_pages(client: &Client, filters: &[(&'static str, Option<String>
             .map_err(|why| Failure::new(Kind::Usage, format!("this version of muster cannot read the list of accesses ({why})")))?;
         all.accesses.extend(page.accesses);
         all.renamed_to = page.renamed_to;
+        all.is_partial = page.is_partial;
         for behind in page.behind {
             if all.behind.iter().all(|known| known.partition != behind.partition) {
                 all.behind.push(behind);
@@ -49,7 +51,27 @@ pub async fn all_pages(client: &Client, filters: &[(&'static str, Option<String>
 
 /// The role, and then the other attributes.
 pub fn role(access: &Access) -> String {
-    let mut attributes = access.attributes.clone().unwrap_or_default();
+    role_in(access.attributes.clone().unwrap_or_default())
+}
+
+/// Such as `writer until 2027-01-31 09:00 UTC, then reader`. `None`: nothing returns.
+pub fn afterwards(states: &[ReturningAccess]) -> Option<String> {
+    let in_words = |state: &ReturningAccess| {
+        let role = if state.attributes.is_empty() { "the access without a role".to_owned() } else { role_in(state.attributes.clone()) };
+        state.expires_at.as_deref().map_or(role.clone(), |end| format!("{role} until {}", at(end)))
+    };
+    (!states.is_empty()).then(|| states.iter().map(in_words).collect::<Vec<_>>().join(", then "))
+}
+
+/// Adds the roles that return to the words for an end.
+pub fn with_afterwards(end: String, states: &[ReturningAccess]) -> String {
+    match afterwards(states) {
+        Some(roles) => format!("{end}, then {roles}"),
+        None => end,
+    }
+}
+
+fn role_in(mut attributes: Map<String, Value>) -> String {
     let role = attributes.remove("role").map(|role| csv::words(&role));
     let others = (!attributes.is_empty()).then(|| csv::words(&attributes.into()));
     role.into_iter().chain(others).collect::<Vec<_>>().join(", ")

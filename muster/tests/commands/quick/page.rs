@@ -10,7 +10,7 @@ use tokio::io::{AsyncBufReadExt, BufReader};
 use tokio::process::Command;
 
 use crate::issuer::Issuer;
-use crate::running::{Server, muster};
+use crate::running::{Server, muster, run};
 use crate::samples::Demo;
 
 const WAITING: usize = 10_000;
@@ -75,21 +75,83 @@ async fn a_person_extends_and_an_owner_reads_and_removes() {
     ];
     journey.forge.push_as("dora", "main", &files, "Add rules").await.expect("a push");
     journey.world.set_rules(RULES).await;
+    let server = with_sign_in(&journey, &issuer).await;
+    tell_story("browser.owner_test", server, &issuer).await;
+}
+
+async fn with_sign_in(journey: &Journey, issuer: &Issuer) -> Server {
     let sign_in = [("JWT_ISSUER", issuer.url.as_str()), ("JWT_AUDIENCE", "muster"), ("PERSON_CLAIM", "email")];
-    let server = Server::start(&journey, &[&sign_in[..], &[("OPERATOR_CLAIM", "sub"), ("OPERATOR_VALUE", "olga")]].concat()).await;
-    let token = |name: &str| (name.to_owned(), json!(issuer.sign(&json!({ "sub": name, "email": format!("{name}@example.com") }))));
-    let tokens = Value::Object(["ann", "bob", "cy", "dee", "olga"].map(token).into_iter().collect());
+    Server::start(journey, &[&sign_in[..], &[("OPERATOR_CLAIM", "sub"), ("OPERATOR_VALUE", "olga")]].concat()).await
+}
+
+fn token_of(name: &str, issuer: &Issuer) -> String {
+    issuer.sign(&json!({ "sub": name, "email": format!("{name}@example.com") }))
+}
+
+/// Runs a module of local/python with a token for each person.
+async fn tell_story(module: &str, server: Server, issuer: &Issuer) {
+    let tokens = ["ann", "bob", "cy", "dee", "olga"].map(|name| (name.to_owned(), json!(token_of(name, issuer))));
+    let tokens = Value::Object(tokens.into_iter().collect());
     let checkout = local::places::checkout();
     let mut clicks = Command::new(checkout.join(".muster/venv/bin/python"));
     clicks
         .env("PYTHONPATH", checkout.join("local/python"))
-        .args(["-m", "browser.owner_test"])
+        .args(["-m", module])
         .args([&server.url, &tokens.to_string()])
         .stdin(Stdio::null())
         .kill_on_drop(true);
     let ended = clicks.status().await.expect("`make page-test` installs Python's playwright");
     assert!(ended.success(), "the page does not do what a person expects: the reason is above");
     assert_eq!(server.end().await, Some(0));
+}
+
+const TEAM_RULES: &str = "rules:
+  - {name: operators, actions: grant, targets: [lab, audit], callers: operators, subjects: '*', roles: '*'}
+  - {name: lab, actions: grant, targets: lab, callers: everyone, subjects: '*', roles: ['r*', writer, admin], longest: 30d,
+     needs_reason: true, approvers: [bob@example.com, dee@example.com]}
+  - {name: audit, actions: grant, targets: audit, callers: everyone, approvers: [bob@example.com, dee@example.com], review_every: 90d}
+  - {name: give-up, actions: revoke, targets: '*', callers: everyone}
+  - {name: deploy, paths: envs/, callers: operators, hold: true}
+  - {name: reviewed, paths: envs/, callers: 'person:ann@example.com', approvers: bob@example.com}
+";
+const LAYOUT: &str = "environments: [staging, prod]
+services:
+  - files: ['envs/base/{service}/values.yaml', 'envs/{environment}/{service}/values.yaml']
+";
+
+#[tokio::test]
+#[ignore = "needs Chromium: make page-test"]
+async fn a_person_reads_what_the_server_knows_of_deploys_and_roles() {
+    let (journey, issuer) = tokio::join!(Journey::new(), Issuer::start());
+    journey.world.sql(r#"UPDATE merge_partition SET allowed_prefixes = '["access/", "envs/"]'"#, ()).await;
+    let mut files = vec![(model::rules::FILE.to_owned(), TEAM_RULES), (model::paths::SERVICES_FILE.to_owned(), LAYOUT)];
+    for service in ["cart", "pay", "search", "shop"] {
+        let texts = [("base", "image:\n  tag: 1.0.0\n"), ("staging", "image:\n  tag: 1.2.0\n"), ("prod", "replicas: 5\n")];
+        files.extend(texts.map(|(folder, text)| (format!("envs/{folder}/{service}/values.yaml"), text)));
+    }
+    let mail = "envs/prod/mail/values.yaml";
+    files.push((mail.to_owned(), "image:\n  tag: 2.0.0\n"));
+    let files: Vec<_> = files.iter().map(|(path, text)| (path.as_str(), Some(*text))).collect();
+    journey.forge.push_as("otto", "main", &files, "Add the services").await.expect("a push");
+    journey.world.set_rules(TEAM_RULES).await;
+
+    let server = with_sign_in(&journey, &issuer).await;
+    let operate = async |line: &str| {
+        let mut command = muster(&line.split(' ').chain(["--url", &server.url]).collect::<Vec<_>>());
+        command.current_dir("/").env("MUSTER_TOKEN", token_of("olga", &issuer));
+        let done = run(command).await;
+        assert_eq!(done.code, Some(0), "{line}: {done:?}");
+    };
+    operate("adopt -m setup").await;
+    journey.forge.push_as("dora", "main", &[(mail, Some("image:\n  tag: 2.0.1-hotfix\n"))], "Repair mail").await.expect("a push");
+    operate("adopt -m hotfix").await;
+    for (name, target) in [("ann", "lab"), ("eve", "lab"), ("fay", "audit"), ("gus", "audit")] {
+        operate(&format!("grant {name}@example.com {target} --role writer --wait")).await;
+    }
+    journey.world.sql("UPDATE operation SET settled_at = '2020-01-01' WHERE target_key = 'audit'", ()).await;
+    journey.world.sql("UPDATE binding SET confirmed_at = '2020-01-01' WHERE target_key = 'audit'", ()).await;
+
+    tell_story("browser.team_test", server, &issuer).await;
 }
 
 /// The address that `muster page` prints, and its process.

@@ -103,7 +103,7 @@ impl<'b> Values<'b> {
         let old = if is_idle { Some(new.clone()) } else { self.old(file).filter(|old| *old != new) };
         let key = ChangedPlace(Some(edit)).key();
         let declared = self.services.and_then(|services| services.locate(path, &key));
-        described.values.push(ChangedValue { path: path.clone(), key, old, new: Some(new), old_since: None, declared });
+        described.values.push(ChangedValue { path: path.clone(), key, old, new: Some(new), declared, ..ChangedValue::default() });
     }
 
     /// `None`: it was not read.

@@ -10,7 +10,7 @@ mod statements;
 use std::ops::Bound::{Excluded, Unbounded};
 
 use api::MergeRequestView;
-use api::accesses::{Access, ByHand};
+use api::accesses::{Access, ByHand, ReturningAccess};
 use api::lists::Listed;
 use model::access_layout::attributes::attributes;
 use model::columns::{by_code, truth};
@@ -66,6 +66,11 @@ pub struct AccessView {
     #[serde(skip_deserializing)]
     pub earlier: EarlierGrants,
     pub expires_at: Option<String>,
+    #[serde(skip_deserializing)]
+    pub afterwards: Vec<ReturningAccess>,
+    /// A return would also undo a grant of another caller than `requested_by`.
+    #[serde(skip_deserializing)]
+    pub has_several_senders: bool,
     /// The request that granted it.
     pub operation_id: OperationId,
     #[serde(skip_deserializing)]
@@ -77,6 +82,11 @@ pub struct AccessView {
 impl AccessView {
     pub fn about(&self) -> About<'_> {
         About::sent(&self.partition, &self.target_key, &self.subject_id, &self.requested_by)
+    }
+
+    /// A caller who has only extended the temporary role is not its sender.
+    pub fn about_temporary_role(&self) -> About<'_> {
+        if self.has_several_senders { About { requested_by: None, ..self.about() } } else { self.about() }
     }
 }
 
@@ -98,6 +108,8 @@ impl From<AccessView> for Access {
             earlier_reasons: view.earlier.reasons,
             earlier_break_glass: view.earlier.break_glass,
             expires_at: view.expires_at,
+            afterwards: view.afterwards,
+            may_end_role: false,
             operation_id: view.operation_id.to_string(),
             merge_request: view.merge_request,
             by_hand: view.by_hand,
@@ -292,6 +304,10 @@ fn view_from((access, merge_request, content, role): Columns) -> Result<AccessVi
     access.merge_request = from_optional_json("access_list", merge_request)?;
     let grant = from_optional_json::<GrantChange>("access_list", content.clone())?;
     let lacks_role = |grant: &GrantChange| grant.listed.as_ref().is_some_and(|listed| !listed.contains_key("role"));
+    if let Some(grant) = &grant {
+        let end = access.expires_at.as_deref();
+        access.afterwards = ReturningAccess::all_after(grant, end, access.subject_id.as_str(), access.target_key.as_str());
+    }
     access.has_default_role = grant.is_some_and(|grant| lacks_role(&grant) && grant.earlier.is_none());
     access.attributes = attributes_of(&access.subject_id, &access.target_key, content, role)?;
     Ok(access)

@@ -158,6 +158,7 @@ impl From<MemberView> for Member {
             subject_id: view.subject_id.to_string(),
             target_key: view.target_key.to_string(),
             summary: Vec::new(),
+            is_rollback: false,
         }
     }
 }

@@ -1,4 +1,5 @@
-//! The old and the new values of requests and proposals. A rendered request has them in the history. Any other has them in its marks.
+//! The old and the new values of requests and proposals. A rendered request has them in the history. Any other has them in its marks, or
+//! after their deletion in its content.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,12 +7,14 @@ use api::deploys::ChangedValue;
 use edits::Edit;
 use model::decide::values::Kept;
 use model::decide::values::changed::Landed;
+use model::decide::values::gap::{Around, Gap};
 use model::decide::values::order::{Mark, Stage};
+use model::moment::Moment;
 use model::rows::FromRow;
 use model::secrets::{Audience, Patterns, stored};
 use serde_json::json;
 
-use super::{Branches, Present};
+use super::{Branches, Present, ended};
 use crate::error::StoreError;
 use crate::read::marks;
 use crate::read::secrets::AllPatterns;
@@ -25,11 +28,13 @@ pub const LISTED_MAX: usize = 20;
 const READ_RENDERED: &str = sql!(
     "/* values.read_rendered */ SELECT changed.operation_id, changed.partition_key, changed.path, changed.key_name, changed.place, \
         changed.is_hold, COALESCE(changed.old_value, 'null') AS old_value, COALESCE(changed.new_value, 'null') AS new_value, \
-        COALESCE(settings.secret_patterns, 'null') AS patterns \
+        COALESCE(settings.secret_patterns, 'null') AS patterns, batch.start_sha, batch.merge_sha, \
+        COALESCE(batch.created_at, changed.recorded_at) AS rendered_at \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS listed \
     STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = listed.operation_id \
     STRAIGHT_JOIN value_change changed FORCE INDEX (PRIMARY) ON changed.batch_id = request.batch_id \
         AND changed.operation_id = request.operation_id \
+    LEFT JOIN merge_batch batch FORCE INDEX (PRIMARY) ON batch.id = request.batch_id \
     LEFT JOIN merge_partition settings FORCE INDEX (PRIMARY) ON settings.partition_key = changed.partition_key \
     WHERE request.status <> {OperationStatus::Waiting} ORDER BY changed.number"
 );
@@ -50,6 +55,9 @@ struct RenderedRow {
     /// Waiting jobs repeat this read often, so it needs no statement of its own for them.
     #[mysql(json)]
     patterns: Option<Patterns>,
+    start_sha: Option<String>,
+    merge_sha: Option<String>,
+    rendered_at: Moment,
 }
 
 /// What one change asks for.
@@ -62,16 +70,24 @@ pub struct Asked {
     pub partition_key: String,
 }
 
+impl Asked {
+    /// Its content tells whether it is one.
+    pub fn may_be_rollback(&self) -> bool {
+        self.is_hold && self.values.iter().any(|value| value.trusted.old != value.trusted.new)
+    }
+}
+
 /// One value for each [`Audience`].
 #[derive(Debug)]
 pub struct AskedValue {
     pub trusted: ChangedValue,
     pub wide: ChangedValue,
+    pub gap: Option<Gap>,
 }
 
 impl AskedValue {
     /// `named` has the file, the key and the time of the old value.
-    fn of(named: &ChangedValue, place: Option<&Edit>, old: &Kept, new: &Kept, patterns: &Patterns) -> Self {
+    pub(super) fn of(named: &ChangedValue, place: Option<&Edit>, old: &Kept, new: &Kept, patterns: &Patterns) -> Self {
         let read_by = |audience| {
             let [old, new] = [old, new].map(|value| value.read_by(audience, &named.path, place, patterns));
             let (old, new) = Kept::pair_in_words(&old, &new);
@@ -79,7 +95,7 @@ impl AskedValue {
             ChangedValue { old, new, old_since, ..named.clone() }
         };
         let key = stored::key(&named.key, &named.path, patterns);
-        Self { trusted: read_by(Audience::Trusted), wide: ChangedValue { key, ..read_by(Audience::Wide) } }
+        Self { trusted: read_by(Audience::Trusted), wide: ChangedValue { key, ..read_by(Audience::Wide) }, gap: None }
     }
 }
 
@@ -96,7 +112,10 @@ pub async fn of_requests(store: &Store, ids: &BTreeSet<&str>) -> Result<BTreeMap
         asked.is_hold = row.is_hold;
         asked.is_rendered = true;
         let named = ChangedValue { path: row.path, key: row.key_name, ..ChangedValue::default() };
-        asked.values.push(AskedValue::of(&named, row.place.as_ref(), &row.old_value, &row.new_value, patterns));
+        let around = Around { old_sha: row.start_sha, merge_sha: row.merge_sha, at: row.rendered_at };
+        let sides = [&row.old_value, &row.new_value];
+        let gap = row.place.as_ref().and_then(|place| Gap::of(&row.partition_key, (&named.path, &named.key), place, sides, Some(around)));
+        asked.values.push(AskedValue { gap, ..AskedValue::of(&named, row.place.as_ref(), &row.old_value, &row.new_value, patterns) });
         asked.partition_key = row.partition_key;
     }
     let others: Vec<&str> = ids.iter().copied().filter(|id| !found.contains_key(*id)).collect();
@@ -108,10 +127,20 @@ pub async fn of_requests(store: &Store, ids: &BTreeSet<&str>) -> Result<BTreeMap
             asked.values.push(value);
             asked.partition_key = mark.partition_key.to_string();
         }
+        found.extend(ended::of_contents(store, &without_all_marks(&others, &marks)).await?);
     }
     found.retain(|_, asked| asked.values.iter().any(|value| value.trusted.new.is_some()));
     found.values_mut().for_each(|asked| asked.values.truncate(LISTED_MAX));
     Ok(found)
+}
+
+fn without_all_marks<'i>(ids: &[&'i str], marks: &[Mark]) -> Vec<&'i str> {
+    let mut lacking = BTreeMap::<&str, usize>::new();
+    for mark in marks {
+        let files = lacking.entry(mark.operation_id.as_str()).or_insert(mark.terms.files);
+        *files = files.saturating_sub(1);
+    }
+    ids.iter().copied().filter(|id| lacking.get(id) != Some(&0)).collect()
 }
 
 async fn of_marks<'m>(store: &Store, marks: &'m [Mark], patterns: &AllPatterns) -> Result<Vec<(&'m Mark, AskedValue)>, StoreError> {
@@ -132,7 +161,12 @@ async fn of_marks<'m>(store: &Store, marks: &'m [Mark], patterns: &AllPatterns) 
         let new = mark.new_values.get(at).unwrap_or(&Kept::Unknown);
         let place = mark.places.as_ref().and_then(|places| places.get(at));
         let named = ChangedValue { path: mark.path.clone(), key, old_since, ..ChangedValue::default() };
-        values.push((mark, AskedValue::of(&named, place, old, new, patterns.of(mark.partition_key.as_str()))));
+        let partition = mark.partition_key.as_str();
+        let gap = match place {
+            Some(place) if is_open(mark) => Gap::of(partition, (&named.path, &named.key), place, [old, new], None),
+            _ => None,
+        };
+        values.push((mark, AskedValue { gap, ..AskedValue::of(&named, place, old, new, patterns.of(partition)) }));
     }
     Ok(values)
 }

@@ -27,6 +27,19 @@ pub struct ChangedValue {
     /// Only if the team has declared the file.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub declared: Option<Location>,
+    /// Only if the file lacks the key before the change: what its environment has run instead.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub old_inherited: Option<InheritedValue>,
+    /// The same after a change that removes the key.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub new_inherited: Option<InheritedValue>,
+}
+
+/// The value of an earlier file of an environment.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct InheritedValue {
+    pub path: String,
+    pub value: String,
 }
 
 impl ChangedValue {
@@ -35,9 +48,21 @@ impl ChangedValue {
         format!("{} {}", self.path, self.key).trim_end().to_owned()
     }
 
-    /// `v41 → v42`
+    /// What the environment runs before the change.
+    pub fn runs_before(&self) -> Option<&str> {
+        self.old_inherited.as_ref().map(|inherited| inherited.value.as_str()).or(self.old.as_deref())
+    }
+
+    pub fn runs_after(&self) -> Option<&str> {
+        self.new_inherited.as_ref().map(|inherited| inherited.value.as_str()).or(self.new.as_deref())
+    }
+
+    /// `v41 → v42`, or `v41 (inherited) → v42`
     pub fn arrow(&self) -> String {
-        match (&self.old, &self.new) {
+        let marked = |inherited: &InheritedValue| format!("{} (inherited)", inherited.value);
+        let old = self.old_inherited.as_ref().map(marked).or_else(|| self.old.clone());
+        let new = self.new_inherited.as_ref().map(marked).or_else(|| self.new.clone());
+        match (old, new) {
             (Some(old), Some(new)) if old == new => format!("stays {new}"),
             (Some(old), Some(new)) => format!("{old} → {new}"),
             (None, Some(new)) => format!("→ {new}"),

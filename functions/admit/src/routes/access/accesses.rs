@@ -12,16 +12,18 @@ use model::ids::{PartitionKey, SubjectId, TargetKey};
 use model::moment::Moment;
 use model::state::AccessStatus;
 use serde_json::json;
+use shared::StoreError;
 use shared::read::access::access_list::{self as read, AccessCursor, AccessFilter, AccessView};
 use shared::read::access::renames;
 use shared::read::operate::behind;
 use shared::read::partitions::partitions;
 use shared::read::view::Page;
+use shared::read::{spellings, targets};
 
 use crate::AdmitState;
 use crate::caller::Caller;
 use crate::caller::redact;
-use crate::caller::sight::{Role, Sight};
+use crate::caller::sight::{Act, Role, Sight};
 use crate::web::answer::{self, Answered};
 use crate::web::query::Query;
 use crate::web::{csv, problems};
@@ -65,7 +67,32 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
     }
     let Listed { items, next_cursor } = page(state, &sight, &filter, after, limit).await?;
     let renamed_to = if items.is_empty() { new_name(state, &sight, &filter).await? } else { None };
-    answer::ok(&AccessPage { accesses: items, next_cursor, behind, renamed_to })
+    let is_partial = is_partial(state, &filter).await.map_err(problems::store)?;
+    answer::ok(&AccessPage { accesses: items, next_cursor, behind, renamed_to, is_partial })
+}
+
+/// It depends only on the caller's rights, so it does not tell whether a hidden access exists.
+async fn is_partial(state: &AdmitState, filter: &AccessFilter) -> Result<bool, StoreError> {
+    let Some(scope) = &filter.scope else { return Ok(false) };
+    if filter.subject.is_some() && !is_about_another_person(filter) {
+        return Ok(false);
+    }
+    if scope.partitions.is_empty() {
+        return Ok(true);
+    }
+
+    let concerned = match (&filter.target, &filter.partition) {
+        (Some(target), _) => vec![home_of(state, target).await?],
+        (None, Some(partition)) => vec![partition.clone()],
+        (None, None) => partitions(&state.store).await?.into_iter().map(|partition| partition.key).collect(),
+    };
+    Ok(concerned.iter().any(|partition| !scope.partitions.contains(partition)))
+}
+
+/// A request creates an unknown target in the default partition.
+pub(super) async fn home_of(state: &AdmitState, target: &TargetKey) -> Result<PartitionKey, StoreError> {
+    let target = spellings::target(&state.store, target).await?;
+    Ok(targets::home(&state.store, &target).await?.unwrap_or_else(PartitionKey::default_partition))
 }
 
 /// Only for a caller who would see an access under that name.
@@ -95,7 +122,13 @@ async fn page(
     };
     let Listed { mut items, next_cursor } = listed.map_err(problems::store)?;
     add_default_roles(state, &mut items).await?;
-    Ok(Listed { items: items.into_iter().map(|access| redact::access(sight, access).into()).collect(), next_cursor })
+    let shown = |access: AccessView| {
+        let is_temporary = filter.at.is_none() && access.status == AccessStatus::Active && !access.afterwards.is_empty();
+        let may_end_role = is_temporary && sight.may(Act::EndRole, &access.about_temporary_role());
+        let access = redact::access(sight, access);
+        Access { may_end_role: may_end_role && !access.afterwards.is_empty(), ..access.into() }
+    };
+    Ok(Listed { items: items.into_iter().map(shown).collect(), next_cursor })
 }
 
 /// A grant stores only the role that it has named. Each other role than the default would be an edit by hand.

@@ -106,6 +106,8 @@ impl Asking<'_> {
             may_revoke_others,
             rules,
             roles: if self.is_for_one_target { settings.access_layout().roles(subject, target.as_str()) } else { Vec::new() },
+            needs_role: self.is_for_one_target
+                && settings.places().demands(Some(target.as_str())).is_some_and(|demands| demands.needs_role),
             owners: self.is_for_review.then(owners),
             access_count: None,
         })

@@ -4,18 +4,22 @@ mod shown;
 
 use adapters::Request;
 use adapters::problem::Problem;
+use api::accesses::ReturningAccess;
 use api::lists::Listed;
 use api::proposals::{ProposalAnswer, ProposalPage};
 use deploys::summary::summary;
 use model::ids::{IdPart, PartitionKey, ProposalId};
+use model::moment::Moment;
 use model::proposal::Ending;
 use model::state::{Action, ProposalStatus};
 use shared::StoreError;
+use shared::read::access::access_list::{AccessFilter, accesses};
 use shared::read::admit::proposal_view::{self, ProposalView};
 use shared::read::admit::{id_parts, proposal_list};
 use shared::read::operate::waits::proposal_waits_for;
 use shared::read::partitions::partition;
 use shared::read::secrets::AllPatterns;
+use shared::read::values::promotions;
 use shared::read::view::Page;
 use shared::transactions::admit::proposals::{EndOutcome, EndProposal};
 
@@ -24,6 +28,7 @@ use crate::admission::outcomes;
 use crate::caller::Caller;
 use crate::caller::redact;
 use crate::caller::sight::{Act, Sight};
+use crate::routes::values::asked::asked_values;
 use crate::web::answer::{self, Answered};
 use crate::web::problems;
 use crate::web::query::Query;
@@ -48,20 +53,29 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
 }
 
 /// An approved proposal has the values of its request.
-async fn with_values(state: &AdmitState, sight: &Sight<'_>, proposals: Vec<ProposalView>) -> Result<Vec<ProposalAnswer>, Problem> {
+pub(crate) async fn with_values(
+    state: &AdmitState,
+    sight: &Sight<'_>,
+    proposals: Vec<ProposalView>,
+) -> Result<Vec<ProposalAnswer>, Problem> {
     fn id(proposal: &ProposalView) -> &str {
         proposal.row.operation_id.as_ref().map_or(proposal.row.proposal_id.as_str(), |operation| operation.as_str())
     }
     let changes = proposals.iter().filter(|one| one.row.action == Action::Change).map(id).collect();
-    let mut found = pipeline::service_layouts::asked_values(&state.store, &changes).await.map_err(problems::store)?;
+    let mut found = asked_values(&state.store, sight, &changes).await.map_err(problems::store)?;
+    let of_changes: Vec<&str> =
+        proposals.iter().filter(|one| one.row.action == Action::Change).map(|one| one.row.proposal_id.as_str()).collect();
+    let mut promotions = promotions::by_ids(&state.store, &of_changes).await.map_err(problems::store)?;
     let all = AllPatterns::for_rows(&state.store, &proposals).await.map_err(problems::store)?;
     let answer = |proposal: ProposalView| {
         let patterns = all.of(&proposal.row.partition);
         let asked = found.remove(id(&proposal)).unwrap_or_default();
         let values = asked.values.iter().map(|value| value.trusted.clone()).collect();
         let mut answer = shown(sight, proposal, values, patterns);
+        answer.promotion = promotions.remove(&answer.proposal_id);
         redact::values_of_proposal(sight, &mut answer, &asked);
         answer.summary = summary(&answer.values);
+        answer.is_rollback &= asked.may_be_rollback() && !answer.values.is_empty();
         answer
     };
     Ok(proposals.into_iter().map(answer).collect())
@@ -102,10 +116,40 @@ async fn find(
 
 pub(crate) async fn show(state: &AdmitState, caller: &Caller, id: &str) -> Answered {
     let sight = Sight::of(state, caller).await?;
-    let mut proposal = one_with_values(state, &sight, id).await?;
+    let view = seen(state, &sight, id).await?;
+    let access =
+        AccessFilter { subject: Some(view.row.subject_id.clone()), target: Some(view.row.target_key.clone()), ..AccessFilter::default() };
+    let end = Moment::parse(&view.row.now).ok().and_then(|now| view.content.request.end(now));
+
+    let mut proposal = with_values(state, &sight, vec![view]).await?.pop().ok_or_else(|| missing(id))?;
+    if proposal.status == ProposalStatus::Open {
+        add_what_returns(state, &access, end, &mut proposal).await.map_err(problems::store)?;
+    }
     proposal.default_role = default_role(state, &proposal).await.map_err(problems::store)?;
     proposal.waits = proposal_waits_for(&state.store, &proposal).await.map_err(problems::store)?;
     answer::ok(&proposal)
+}
+
+/// An approver must know which role follows a temporary one, and which one the grant would take away. Any other request for the access
+/// ends an open proposal, so the access is still as `current` has it.
+async fn add_what_returns(
+    state: &AdmitState,
+    access: &AccessFilter,
+    end: Option<Moment>,
+    proposal: &mut ProposalAnswer,
+) -> Result<(), StoreError> {
+    let Some(current) = &mut proposal.current else { return Ok(()) };
+    let Some(access) = accesses(&state.store, access, &Page { after: None, limit: 1 }).await?.items.pop() else { return Ok(()) };
+    current.afterwards = access.afterwards;
+
+    if proposal.temporary
+        && let Some(end) = end
+    {
+        let present = ReturningAccess { attributes: current.attributes.clone(), expires_at: current.expires_at.clone() };
+        let states = std::iter::once(present).chain(current.afterwards.iter().cloned());
+        proposal.afterwards = states.filter(|state| state.lasts_beyond(end)).collect();
+    }
+    Ok(())
 }
 
 /// An approver must know the role, also if the requester has left it to the places.

@@ -19,7 +19,7 @@ use shared::read::view::Page;
 use crate::AdmitState;
 use crate::caller::Caller;
 use crate::caller::sight::{About, Act, Sight};
-use crate::routes::access::accesses::{TABLE_BYTES_MAX, TABLE_PAGE, accepts_csv};
+use crate::routes::access::accesses::{TABLE_BYTES_MAX, TABLE_PAGE, accepts_csv, home_of};
 use crate::web::answer::{self, Answered};
 use crate::web::query::Query;
 use crate::web::{csv, problems};
@@ -53,6 +53,10 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
     let targets = read::reviewed_targets(&state.store, &sight.rule_sets, only.as_ref(), page.after.as_ref()).await;
     let mut targets = targets.map_err(problems::store)?;
     let lacks_target = only.is_some() && !targets.iter().any(|of| is_seen(&sight, &of.partition, &of.target));
+    let is_forbidden = match &only {
+        Some(target) if lacks_target => !is_seen(&sight, &home_of(state, target).await.map_err(problems::store)?, target),
+        _ => false,
+    };
     targets.retain(|of| is_seen(&sight, &of.partition, &of.target) && (shows_all || reviewer.is_some()));
     let persons = match &reviewer {
         Some(reviewer) => Reviewers::read(&state.store, reviewer, &targets).await.map_err(problems::store)?,
@@ -79,7 +83,7 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
             may_decide: may_decide(of, &row),
         }
     };
-    answer::ok(&ReviewPage { reviews: items.into_iter().map(shown).collect(), lacks_target, next_cursor })
+    answer::ok(&ReviewPage { reviews: items.into_iter().map(shown).collect(), lacks_target, is_forbidden, next_cursor })
 }
 
 pub(crate) async fn decisions(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {

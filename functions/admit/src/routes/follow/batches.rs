@@ -15,6 +15,7 @@ use crate::caller::Caller;
 use crate::caller::redact;
 use crate::caller::sight::Sight;
 use crate::routes::follow::queue;
+use crate::routes::values::asked::{asked_values, rollbacks_among};
 use crate::web::answer::{self, Answered};
 use crate::web::problems;
 use crate::web::query::Query;
@@ -51,7 +52,8 @@ async fn with_summaries(
     members: Vec<MemberView>,
 ) -> Result<Vec<Member>, StoreError> {
     let changes = members.iter().filter(|member| member.action == Action::Change).map(|member| member.operation_id.as_str()).collect();
-    let mut found = pipeline::service_layouts::asked_values(store, &changes).await?;
+    let mut found = asked_values(store, sight, &changes).await?;
+    let rollbacks = rollbacks_among(store, &found).await?;
 
     let mut shown = Vec::new();
     for mut member in members {
@@ -60,7 +62,8 @@ async fn with_summaries(
         }
         let asked = found.remove(member.operation_id.as_str()).unwrap_or_default();
         let values = redact::values(sight, member.about(batch), member.target_key.as_str(), &asked);
-        shown.push(Member { summary: summary(&values), ..Member::from(member) });
+        let is_rollback = !values.is_empty() && rollbacks.contains(member.operation_id.as_str());
+        shown.push(Member { summary: summary(&values), is_rollback, ..Member::from(member) });
     }
     Ok(shown)
 }

@@ -27,9 +27,9 @@ macro_rules! modules {
 
 /// Name and text of each module. Other modules import it as `muster/NAME.js`.
 const MODULES: &[(&str, &str)] = &modules!(
-    accesses address api apply ask attention behind changes charts demo deploys elements forms hand_edits header inbox lanes main
-    my_requests offers orders persons problems promote proposals queue reasons requests reviews rollback search session sign_in tabs
-    targets titles values withdraw words
+    accesses address api apply ask ask_form attention behind changes charts commits demo deploys elements forms hand_edits header inbox
+    lanes lengths main my_requests notices offers orders persons problems promote promotions proposals queue reasons requests reviews
+    rollback rules search session sign_in tabs targets titles unfinished values withdraw words
 );
 
 static PAGE: LazyLock<String> = LazyLock::new(|| {

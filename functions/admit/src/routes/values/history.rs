@@ -4,18 +4,21 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use adapters::Request;
 use api::deploys::{ChangedValue, HistoryEntry, HistoryPage};
+use deploys::rollback::is_rollback;
 use model::decide::values::Kept;
 use model::decide::values::changed::Landed;
+use model::decide::values::gap::Gap;
 use model::input_error::InputError;
 use model::state::ApplyStatus;
 use serde_json::Value;
 use shared::StoreError;
-use shared::read::values::{Branches, HISTORY_MAX, Present, before};
+use shared::read::values::{Branches, HISTORY_MAX, Present, before, rollbacks};
 use shared::store::Store;
 
 use super::file::{History, NamedFile, target_of};
+use super::gaps::InheritedValues;
 use super::view::View;
-use super::{Open, cursor, next_cursor};
+use super::{Open, cursor, inherited, next_cursor};
 use crate::AdmitState;
 use crate::caller::Caller;
 use crate::caller::sight::Sight;
@@ -67,19 +70,47 @@ async fn whole_page(store: &Store, sight: &Sight<'_>, branches: &Branches, histo
         let own: Vec<_> = keys.iter().filter(|key| key.key_name == change.key).collect();
         earlier.extend(before(store, &own, change.position(), 1).await?);
     }
-    let open = Open::read(store, &changes.iter().chain(&present).collect::<Vec<_>>()).await?;
+    let open = Open::read(store, &changes.iter().chain(&present).collect::<Vec<_>>(), &[]).await?;
     let view = View::read(store, sight).await?;
+    let readable = view.changes(changes);
+    let gaps: Vec<Gap> = readable.iter().filter_map(Gap::of_landed).collect();
+    let inherited = InheritedValues::read(store, sight, &gaps).await?;
+    let rollbacks = Box::pin(rollbacks_among(store, changes)).await?;
     Ok(HistoryPage {
         present: present.iter().map(|change| open.shown(&view, branches, change)).collect(),
-        changes: entries(&view.changes(changes), &view.changes(&earlier), &open),
+        changes: entries(&readable, &view.changes(&earlier), &Facts { open: &open, inherited, rollbacks }),
         next_cursor: None,
         moves: Vec::new(),
     })
 }
 
+/// What the entries say besides the rows of the history.
+struct Facts<'f> {
+    open: &'f Open,
+    inherited: InheritedValues,
+    rollbacks: Vec<&'f Landed>,
+}
+
+/// The earlier value of a rollback can be on a later page, or in an earlier file of the environment.
+async fn rollbacks_among<'c>(store: &Store, changes: &'c [Landed]) -> Result<Vec<&'c Landed>, StoreError> {
+    let mut held: Vec<&Landed> = changes.iter().filter(|change| change.is_hold && !change.changes_nothing()).collect();
+    if held.iter().all(|change| is_rollback(change, changes)) {
+        return Ok(held);
+    }
+
+    let keys = held.iter().map(|change| (change.path.as_str(), change.key.as_str())).collect();
+    let mut history = rollbacks::history(store, &held[0].partition_key, &keys).await?;
+    if history.iter().any(|change| change.old == Kept::Missing) {
+        let inheritance = inherited::read(store, &history).await?;
+        inheritance.name_inherited(&mut history, None);
+    }
+    held.retain(|change| is_rollback(change, &history));
+    Ok(held)
+}
+
 /// If a change has found another value than the change before it left, a commit that Muster has not seen has changed the key in between.
 /// `earlier`: the last change of each key before `history`.
-fn entries(history: &[Landed], earlier: &[Landed], open: &Open) -> Vec<HistoryEntry> {
+fn entries(history: &[Landed], earlier: &[Landed], facts: &Facts<'_>) -> Vec<HistoryEntry> {
     let mut entries = Vec::new();
     let mut left: BTreeMap<&str, &Kept> = earlier.iter().map(|change| (change.key.as_str(), &change.new)).collect();
     for change in history.iter().rev() {
@@ -99,6 +130,10 @@ fn entries(history: &[Landed], earlier: &[Landed], open: &Open) -> Vec<HistoryEn
             }
             entries.push(entry(before, &change.old));
         }
+        let mut own = entry(&change.old, &change.new);
+        if let Some(gap) = Gap::of_landed(change) {
+            facts.inherited.fill(&gap, &mut own.value);
+        }
         entries.push(HistoryEntry {
             operation_id: change.operation_id.as_ref().map(ToString::to_string),
             by: change.by(),
@@ -106,9 +141,10 @@ fn entries(history: &[Landed], earlier: &[Landed], open: &Open) -> Vec<HistoryEn
             sequence: change.sequence,
             merge_sha: change.merge_sha.clone(),
             is_hold: change.is_hold,
-            apply: open.apply(change),
+            is_rollback: facts.rollbacks.iter().any(|other| other.position() == change.position() && other.number == change.number),
+            apply: facts.open.apply(change),
             applied_value: applied_value(change),
-            ..entry(&change.old, &change.new)
+            ..own
         });
     }
     entries.reverse();

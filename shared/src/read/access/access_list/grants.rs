@@ -122,6 +122,10 @@ pub(super) async fn complete(store: &Store, accesses: &mut [AccessView]) -> Resu
         grants.retain(|grant| grant.edit != Some(HandChange::Moved.code()));
         let mut grants = in_force(grants);
         let Some(present) = grants.pop() else { continue };
+        if let Some(returning) = access.afterwards.first() {
+            let mut undone = grants.iter().rev().take_while(|grant| grant.expires_at != returning.expires_at);
+            access.has_several_senders = undone.any(|grant| grant.requested_by != present.requested_by);
+        }
         access.requested_by = present.requested_by;
         access.approval_ref = present.approval_ref;
         access.origin = present.origin;

@@ -53,6 +53,29 @@ const LIST_ALL: &str = list_decisions!("reviews.list_decisions", "PRIMARY", "rev
 const LIST_OF_TARGET: &str =
     list_decisions!("reviews.list_decisions_of_target", "idx_review_target", "review.target_key = ? AND review.review_id > ?");
 
+/// Those of the newest decisions about a target that have kept an access which is still as it was.
+const LIST_KEPT: &str = sql!(
+    "/* reviews.list_kept */ SELECT granted.partition_key, review.folded_subject, review.reviewer \
+    FROM (SELECT review_id, granted_by, folded_subject, reviewer, verdict FROM review FORCE INDEX (idx_review_target) \
+        WHERE target_key = ? ORDER BY review_id DESC LIMIT 500) review \
+    STRAIGHT_JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = review.granted_by \
+    STRAIGHT_JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = granted.subject_id AND binding.target_key = granted.target_key \
+        AND binding.operation_id = review.granted_by \
+    WHERE review.verdict = ? ORDER BY review.review_id DESC"
+);
+
+#[derive(FromRow)]
+pub struct KeptAccess {
+    pub partition_key: PartitionKey,
+    pub folded_subject: String,
+    pub reviewer: String,
+}
+
+/// The newest first.
+pub async fn kept(store: &Store, target: &TargetKey) -> Result<Vec<KeptAccess>, StoreError> {
+    store.rows(LIST_KEPT, (target, ReviewVerdict::Keep)).await
+}
+
 #[derive(FromRow)]
 struct DecisionRow {
     review_id: OperationId,

@@ -203,6 +203,26 @@ pub struct Returns<'m> {
     pub next: Option<Marked<'m>>,
 }
 
+/// The replaced requests whose values Muster sends again if this open request is withdrawn. `all`: the marks of its files.
+pub fn returning_without(withdrawn: &OperationId, all: &[Mark]) -> Vec<OperationId> {
+    let is_open = |mark: &&Mark| mark.operation_id == *withdrawn && matches!(mark.stage(), Stage::Waiting | Stage::InBatch);
+    let own: Vec<&Mark> = all.iter().filter(is_open).collect();
+    let is_below = |mark: &&Mark| mark.stage() == Stage::Replaced && own.iter().any(|own| own.touches(mark));
+    let replaced: Vec<OperationId> = all.iter().filter(is_below).map(|mark| mark.operation_id.clone()).collect();
+
+    let mut after = all.to_vec();
+    after.retain(|mark| mark.operation_id != *withdrawn);
+    let mut returning = Vec::new();
+    while let Some(next) = returns(&replaced, &after).next.map(|marks| marks[0].operation_id.clone()) {
+        for mark in after.iter_mut().filter(|mark| mark.operation_id == next) {
+            mark.status = Some(OperationStatus::Waiting);
+            mark.may_return = false;
+        }
+        returning.push(next);
+    }
+    returning
+}
+
 /// `all`: the marks of the files of the requests in `replaced`.
 pub fn returns<'m>(replaced: &[OperationId], all: &'m [Mark]) -> Returns<'m> {
     let changes = by_change(all);

@@ -1,13 +1,15 @@
 //! `POST /reviews/decisions`.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use adapters::Request;
+use adapters::problem::Problem;
 use api::reviews::{DECIDED_MAX, Decided, DecidedAccess, NewDecisions};
 use model::ids::{OperationId, SubjectId, TargetKey};
 use model::input_error::InputError;
 use model::request::{BODY_BYTES_MAX, check_reason, text_of};
 use model::state::ReviewVerdict;
+use shared::read::access::reviews::decisions::kept;
 use shared::read::standing::LOCKED_OUT;
 use shared::transactions::access::review::{Review, ReviewOutcome, Seen};
 use shared::transactions::admit::AdmitOutcome;
@@ -15,6 +17,7 @@ use shared::transactions::admit::AdmitOutcome;
 use crate::AdmitState;
 use crate::admission::post_request;
 use crate::caller::Caller;
+use crate::caller::sight::Sight;
 use crate::web::answer::{self, Answered};
 use crate::web::body::unpacked;
 use crate::web::problems;
@@ -29,6 +32,11 @@ pub(crate) async fn decide(state: &AdmitState, caller: &Caller, request: &Reques
     };
     let review = Review { accesses, verdict, reviewer, actor: caller.principal.clone(), comment, terms: state.admissions.terms() };
     let outcomes = state.store.run(&review).await.map_err(problems::store)?;
+    let not_due = review.accesses.iter().zip(&outcomes).filter(|(_, outcome)| matches!(outcome, ReviewOutcome::NotDue));
+    let not_due: BTreeSet<&TargetKey> = not_due.map(|(seen, _)| &seen.target).collect();
+    // The other decisions are stored, so their answer must not fail.
+    let keepers = keepers(state, caller, not_due).await.unwrap_or_default();
+
     let mut results = Vec::new();
     for (seen, outcome) in review.accesses.iter().zip(outcomes) {
         let mut result = DecidedAccess {
@@ -36,8 +44,15 @@ pub(crate) async fn decide(state: &AdmitState, caller: &Caller, request: &Reques
             target_key: seen.target.to_string(),
             result: outcome.name().to_owned(),
             refusal: refusal(&outcome).map(str::to_owned),
+            kept_by: None,
             operation_id: None,
         };
+        if matches!(outcome, ReviewOutcome::NotDue)
+            && let Some(keeper) = keepers.get(&(&seen.target, seen.subject.folded()))
+        {
+            result.refusal = Some(format!("{keeper} has kept this access already"));
+            result.kept_by = Some(keeper.clone());
+        }
         if let ReviewOutcome::Removed(admission) = outcome {
             result.operation_id = Some(admission.operation.to_string());
             let admitted = AdmitOutcome::Admitted(admission);
@@ -47,6 +62,28 @@ pub(crate) async fn decide(state: &AdmitState, caller: &Caller, request: &Reques
         results.push(result);
     }
     answer::ok(&Decided { results })
+}
+
+/// Who has kept each access of these targets last, by its target and its folded subject.
+async fn keepers<'t>(
+    state: &AdmitState,
+    caller: &Caller,
+    targets: BTreeSet<&'t TargetKey>,
+) -> Result<BTreeMap<(&'t TargetKey, String), String>, Problem> {
+    let mut keepers = BTreeMap::new();
+    if targets.is_empty() {
+        return Ok(keepers);
+    }
+
+    let sight = Sight::of(state, caller).await?;
+    for target in targets {
+        for access in kept(&state.store, target).await.map_err(problems::store)? {
+            if super::is_seen(&sight, &access.partition_key, target) {
+                keepers.entry((target, access.folded_subject)).or_insert(access.reviewer);
+            }
+        }
+    }
+    Ok(keepers)
 }
 
 fn refusal(outcome: &ReviewOutcome) -> Option<&str> {

@@ -1,0 +1,107 @@
+//! Who learns which role returns after a temporary one, and who may let it return early.
+
+use serde_json::{Value, json};
+
+use super::company::{Company, who};
+use crate::places::finish;
+
+const RULES: &str = "rules:
+  - {name: portal, actions: grant, targets: lab, subjects: '*', callers: 'token:portal', roles: '*'}
+  - {name: own, actions: grant, targets: lab, callers: everyone, roles: [reader, admin], longest: 8h}
+  - {name: lab, actions: grant, targets: lab, callers: everyone, roles: '*', approvers: [owner, second]}
+";
+const HOUR_S: u64 = 3_600;
+
+fn grant(subject: &str, role: &str, hours: Option<u64>) -> Value {
+    let mut body = json!({ "action": "grant", "subject_id": subject, "target_key": "lab", "attributes": { "role": role } });
+    if let Some(hours) = hours {
+        body["duration_s"] = json!(hours * HOUR_S);
+        body["temporary"] = json!(true);
+    }
+    body
+}
+
+impl Company {
+    async fn with_writer(name: &str) -> Self {
+        let company = Self::new().await;
+        company.journey.world.set_rules(RULES).await;
+        company.merged("portal", &grant(name, "writer", None)).await;
+        company
+    }
+
+    async fn merged(&self, name: &str, body: &Value) -> String {
+        let id = self.sent(name, body).await;
+        finish(&self.journey).await;
+        id
+    }
+
+    async fn read(&self, name: &str, path: &str) -> Value {
+        self.api.call(&who(name), "GET", path, None).await.body
+    }
+
+    async fn access_in_lab(&self, name: &str) -> Value {
+        self.read(name, "/accesses?target=lab").await["accesses"][0].clone()
+    }
+
+    async fn end_role(&self, name: &str, grant: &str) -> (u16, Value) {
+        let answer = self.api.call(&who(name), "DELETE", &format!("/temporary-roles/{grant}?reason=done"), None).await;
+        (answer.status, answer.body)
+    }
+}
+
+fn writer() -> Value {
+    json!([{ "attributes": { "role": "writer" }, "expires_at": null }])
+}
+
+#[tokio::test]
+async fn a_person_ends_her_temporary_role_and_keeps_the_permanent_one() {
+    let company = Company::with_writer("ann").await;
+    let first = company.merged("ann", &grant("ann", "admin", Some(1))).await;
+    let extended = company.merged("ann", &grant("ann", "admin", Some(2))).await;
+
+    let access = company.access_in_lab("ann").await;
+    assert_eq!((&access["afterwards"], &access["may_end_role"]), (&writer(), &json!(true)));
+    assert_eq!(company.read("ann", &format!("/requests/{extended}")).await["afterwards"], writer());
+    assert_eq!(company.end_role("ann", &first).await.0, 404, "she has not seen the present grant");
+    assert_eq!(company.end_role("employee", &extended).await.0, 404);
+
+    let (status, ending) = company.end_role("ann", &extended).await;
+    let (repeated_status, repeated) = company.end_role("ann", &extended).await;
+    assert_eq!((status, repeated_status, &repeated["operation_id"]), (201, 200, &ending["operation_id"]));
+    finish(&company.journey).await;
+
+    let access = company.access_in_lab("ann").await;
+    assert_eq!(json!([access["attributes"], access["expires_at"], access["afterwards"]]), json!([{ "role": "writer" }, null, null]));
+    let request = company.read("ann", &format!("/requests/{}", ending["operation_id"].as_str().expect("an id"))).await;
+    assert_eq!(json!([request["status"], request["requester"], request["reason"]]), json!(["MERGED", "ann", "done"]));
+    company.journey.world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn nobody_ends_a_lower_role_that_another_caller_has_given_them() {
+    let company = Company::with_writer("owner").await;
+    let lowered = company.merged("portal", &grant("owner", "reader", Some(1))).await;
+    assert_eq!(company.end_role("owner", &lowered).await.0, 403);
+    assert_eq!(company.access_in_lab("portal").await["afterwards"], Value::Null, "its sender may not read the earlier role");
+
+    let extended = company.merged("owner", &grant("owner", "reader", Some(2))).await;
+    let access = company.access_in_lab("owner").await;
+    assert_eq!((&access["afterwards"], &access["may_end_role"]), (&writer(), &Value::Null));
+    assert_eq!((company.end_role("owner", &extended).await.0, company.end_role("second", &extended).await.0), (403, 201));
+}
+
+#[tokio::test]
+async fn an_approver_sees_which_role_returns_and_which_is_lost() {
+    let company = Company::with_writer("ann").await;
+    company.merged("ann", &grant("ann", "admin", Some(1))).await;
+
+    for (role, afterwards) in [("admin", writer()), ("auditor", Value::Null)] {
+        let mut body = grant("ann", role, Some(24));
+        body["temporary"] = json!(false);
+        let path = format!("/proposals/{}", company.sent("ann", &body).await);
+
+        let proposal = company.read("owner", &path).await;
+        assert_eq!((&proposal["current"]["afterwards"], &proposal["afterwards"]), (&writer(), &afterwards), "{role}");
+        assert!(company.deletes("ann", &path).await);
+    }
+}
