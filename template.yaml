@@ -1118,7 +1118,7 @@ Resources:
       ServiceToken: !GetAtt MigrateFunction.Arn
       ServiceTimeout: 960
       # The newest migration, and the start of the SHA-256 of docs/sql/grants.sql. A test compares both with the files.
-      Schema: 71
+      Schema: 75
       Grants: "dcdb5893a381"
       Address: !Sub mysql://${DatabaseHost}:${DatabasePort}/${DatabaseName}
       SecretsReadAt: !Ref SecretsReadAt
@@ -1360,6 +1360,12 @@ Resources:
   PostDecisionRoute:
     Type: AWS::ApiGatewayV2::Route
     Properties: { RouteKey: "POST /proposals/{proposal_id}/decisions", <<: [*to-admit, *signed-in] }
+  GetPromotionRoute:
+    Type: AWS::ApiGatewayV2::Route
+    Properties: { RouteKey: "GET /promotions/{promotion_id}", <<: [*to-admit, *signed-in] }
+  PostPromotionDecisionRoute:
+    Type: AWS::ApiGatewayV2::Route
+    Properties: { RouteKey: "POST /promotions/{promotion_id}/decisions", <<: [*to-admit, *signed-in] }
   ListReviewsRoute:
     Type: AWS::ApiGatewayV2::Route
     Properties: { RouteKey: "GET /reviews", <<: [*to-admit, *signed-in] }
@@ -1390,6 +1396,12 @@ Resources:
   GetValueHistoryRoute:
     Type: AWS::ApiGatewayV2::Route
     Properties: { RouteKey: "GET /values/history", <<: [*to-admit, *signed-in] }
+  ListHandCommitsRoute:
+    Type: AWS::ApiGatewayV2::Route
+    Properties: { RouteKey: "GET /values/commits", <<: [*to-admit, *signed-in] }
+  EndTemporaryRoleRoute:
+    Type: AWS::ApiGatewayV2::Route
+    Properties: { RouteKey: "DELETE /temporary-roles/{operation_id}", <<: [*to-admit, *signed-in] }
   PlanRollbackRoute:
     Type: AWS::ApiGatewayV2::Route
     Properties: { RouteKey: "GET /values/rollback", <<: [*to-admit, *signed-in] }
@@ -1873,6 +1885,7 @@ Resources:
               - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/*/proposals/*
               - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/GET/holds
               - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/DELETE/holds/*
+              - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/DELETE/temporary-roles/*
               - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/GET/values
               - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/GET/values/*
               - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/GET/offers

@@ -1,7 +1,7 @@
 -- The tables of Muster, as all migrations together make them. A test compares this file with a migrated database.
 -- It is no migration, so do not create a database from it: run `muster migrate`.
 --
--- Newest migration: 71
+-- Newest migration: 75
 --
 --   1. The core: requests, batches and accesses
 --   2. Around the core: partitions, targets, contents and effects
@@ -181,6 +181,7 @@ CREATE TABLE operation (
   clearance             TEXT COLLATE utf8mb4_bin NULL,              -- JSON: the rule that allowed it, and its approvers
   is_sequence_reset     TINYINT NOT NULL DEFAULT 0,                 -- 1: its sequence refuses no lower one
   first_target          VARCHAR(128) COLLATE utf8mb4_bin NULL,      -- the target that was asked for; NULL: never renamed
+  is_offboard           TINYINT NOT NULL DEFAULT 0,                 -- 1: a revoke of an offboard
 
   -- A request has one state. Each write of it names the state or the version that it expects (I6).
   PRIMARY KEY (operation_id),
@@ -758,7 +759,19 @@ CREATE TABLE value_change (
   KEY idx_value_key (path, partition_key, target_key, key_name, batch_id),
   KEY idx_value_recorded (recorded_at),
   KEY idx_value_current (is_outdated, path, key_name, partition_key, target_key, left_on),
-  KEY idx_value_file (path, batch_id DESC, operation_id DESC, number)
+  KEY idx_value_file (path, batch_id DESC, operation_id DESC, number),
+  KEY idx_value_seen (seen_at)
+) ENGINE = InnoDB;
+
+-- A request or a proposal that belongs to a promotion. These rows are never purged, so an old promotion can still be rolled back.
+CREATE TABLE promotion_part (
+  id           VARCHAR(36) COLLATE ascii_bin NOT NULL,      -- of a request or a proposal
+  promotion_id VARCHAR(36) COLLATE ascii_bin NOT NULL,
+  short_id     VARCHAR(8) COLLATE ascii_bin GENERATED ALWAYS AS (RIGHT(promotion_id, 8)) STORED,
+  part         MEDIUMTEXT COLLATE utf8mb4_bin NOT NULL,     -- JSON: the service, both environments, and the keys of the source
+
+  PRIMARY KEY (id),
+  KEY idx_promotion (short_id)
 ) ENGINE = InnoDB;
 
 -- Whether a merged request has taken effect, as the checks on the target branch report.

@@ -651,11 +651,46 @@
   killers: [http::batch::an_item_that_needs_a_forbidden_file_is_overtaken_too]
 
 - id: R-repeated-grant-bases
-  what: "a repeated grant does not take the file of its access for one that was there before"
-  file: shared/src/transactions/admit/checks/grant.rs
-  text: "base_repetition(&mut wanted.writes, granted);"
-  replacement: "base_repetition(&mut wanted.writes.clone(), granted);"
-  killers: [places::repeated_calls::a_revoke_still_deletes_the_own_file_after_a_repeated_change_of_the_access]
+  what: "a repeated grant keeps the file of its access, also with the hash of an edit by hand"
+  file: crates/model/src/request/replace.rs
+  text: "wanted.content == own.content"
+  replacement: "false"
+  killers: [places::repeated_calls::the_advised_base_restores_an_own_file_that_a_person_has_edited]
+
+- id: R-repeated-idle-edit
+  what: "the repetition of an edit that changed nothing needs no inverse"
+  file: crates/model/src/request/replace.rs
+  text: "repeats_idle_edit(edit)"
+  replacement: "false"
+  killers: [places::repeated_calls::a_grant_that_has_changed_nothing_can_be_repeated]
+
+- id: S-deadly-revoke-alarm
+  what: "a revoke that kills its round has its alarm at once"
+  statement: expiry.list_failed_revokes
+  text: "OR o.code = 'round_died'"
+  replacement: ""
+  killers: [scenarios::deadly_requests::a_revoke_that_kills_its_round_waits_for_an_operator_with_its_alarm]
+
+- id: R-promotion-many-proposals
+  what: "the limit of one person's proposals does not cut a promotion"
+  file: shared/src/transactions/admit/proposing.rs
+  text: "request.promotion.is_none()"
+  replacement: "true"
+  killers: [admit::approvals::together::a_promotion_may_have_more_proposals_than_a_person]
+
+- id: R-together-obstacle-leaves
+  what: "a request with an obstacle is not admitted beside the others"
+  file: shared/src/transactions/admit/approved.rs
+  text: "all.len() < members.len()"
+  replacement: "false"
+  killers: [admit::approvals::together::a_refused_decision_stops_no_other]
+
+- id: R-sent-again-in-promotion
+  what: "a value that is sent again stays in its promotion"
+  file: shared/src/transactions/admit/again.rs
+  text: "stored.promotion.as_deref().map(serde_json::from_str).transpose()?"
+  replacement: "None"
+  killers: [promoting::sources::a_replaced_promotion_does_not_return_after_a_rollback_in_the_source]
 
 - id: R-deadly-revoke-waits
   what: "the sweep does not repeat a revoke that has ended the process"
@@ -5172,7 +5207,7 @@
 - id: R-edits-base-written
   what: "a file goes with its access only as the grant wrote it"
   file: crates/model/src/decide/claim/render/misfit.rs
-  text: "found.blob_id == *expected || is_written(file, found)"
+  text: "has_id(found, expected) || is_written(file, found)"
   replacement: "true"
   killers: [e2e::shared_files::undoing::an_expired_access_does_not_delete_a_changed_file]
 
@@ -5200,8 +5235,8 @@
 - id: S-chain-offboarded
   what: "an offboard ends the access that a grant in a batch requires"
   statement: accesses.read_newer_offboard
-  text: "o.reason LIKE ?"
-  replacement: "o.reason NOT LIKE ?"
+  text: "o.is_offboard = 1"
+  replacement: "o.is_offboard = 0"
   killers: [places::e2e::chains::an_offboard_also_ends_the_access_that_a_grant_in_a_batch_requires]
 
 - id: R-edits-read-back
@@ -5697,6 +5732,13 @@
   text: "suffix.ends(*token)"
   replacement: "suffix.ends(*token) || true"
   killers: [operate::costly::restores::two_installations_share_a_branch_without_an_alarm]
+
+- id: R-end-role-senders
+  what: "an extension does not let its sender end the temporary role that another caller has given"
+  file: shared/src/read/access/access_list/grants.rs
+  text: "grant.requested_by != present.requested_by"
+  replacement: "grant.requested_by != present.requested_by && false"
+  killers: [scenarios::rights::temporary_roles::nobody_ends_a_lower_role_that_another_caller_has_given_them]
 
 - id: R-review-links
   what: "a decision is refused if the reviewer's name is linked to the subject after the read"

@@ -25,6 +25,7 @@ GRANT INSERT ON muster.revoke_key TO 'muster_admit'@'%';
 GRANT INSERT ON muster.spelling TO 'muster_admit'@'%';
 GRANT INSERT ON muster.operation_content TO 'muster_admit'@'%';
 GRANT INSERT ON muster.request_path TO 'muster_admit'@'%';
+GRANT INSERT ON muster.promotion_part TO 'muster_admit'@'%';
 GRANT INSERT ON muster.binding_history TO 'muster_admit'@'%';
 GRANT INSERT ON muster.audit_record TO 'muster_admit'@'%';
 GRANT INSERT ON muster.outbox TO 'muster_admit'@'%';
@@ -91,6 +92,7 @@ GRANT UPDATE (path, partition_key) ON muster.request_path TO 'muster_claim_round
 
 -- A round sends a replaced value again if its replacement does not land.
 GRANT INSERT, DELETE ON muster.place_mark TO 'muster_claim_round'@'%', 'muster_ops'@'%';
+GRANT INSERT ON muster.promotion_part TO 'muster_claim_round'@'%', 'muster_ops'@'%';
 
 -- A round stores the files that a check applies. sweep stores the results of these checks.
 GRANT INSERT, UPDATE ON muster.apply_state TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';

@@ -15,12 +15,18 @@ const WESTERN_EUROPE: &[u8] = b"de";
 
 pub struct Text {
     pub text: String,
-    /// The file is not Unicode, so it was read in this encoding.
+    /// The file is not Unicode, and nobody has named its encoding. So its letters with accents may be wrong.
     pub guessed: Option<&'static Encoding>,
 }
 
-/// Reads a file, or the standard input for `-`.
-pub fn read(path: &Path) -> Result<Text, String> {
+/// Parses the name of an encoding, such as `windows-1250`.
+pub fn encoding(name: &str) -> Result<&'static Encoding, String> {
+    let usual = "give windows-1252 (Western Europe, America), windows-1250 (Central Europe), macintosh, or the name of another encoding";
+    Encoding::for_label_no_replacement(name.as_bytes()).ok_or_else(|| usual.to_owned())
+}
+
+/// Reads a file, or the standard input for `-`. `named` is its encoding if it is not Unicode.
+pub fn read(path: &Path, named: Option<&'static Encoding>) -> Result<Text, String> {
     let source: Box<dyn Read> = if path == Path::new("-") {
         Box::new(std::io::stdin())
     } else {
@@ -30,12 +36,12 @@ pub fn read(path: &Path) -> Result<Text, String> {
     if source.take(BYTES_MAX + 1).read_to_end(&mut bytes).map_err(|why| why.to_string())? as u64 > BYTES_MAX {
         return Err(format!("the file is larger than {} MiB; split it", BYTES_MAX >> 20));
     }
-    decoded(&bytes)
+    decoded(&bytes, named)
 }
 
 /// Reads a file of a format that is always Unicode, such as JSON or YAML.
 pub fn unicode(path: &Path) -> Result<String, String> {
-    let Text { text, guessed } = read(path)?;
+    let Text { text, guessed } = read(path, None)?;
     if guessed.is_some() { Err("the file is not Unicode; save it as UTF-8".to_owned()) } else { Ok(text) }
 }
 
@@ -45,18 +51,18 @@ pub fn settings<T: serde::de::DeserializeOwned>(path: &Path) -> Result<T, String
     adapters::config::from_toml(&text).map_err(|why| format!("{} is not valid: {why}", path.display()))
 }
 
-pub fn decoded(bytes: &[u8]) -> Result<Text, String> {
+fn decoded(bytes: &[u8], named: Option<&'static Encoding>) -> Result<Text, String> {
     if WORKBOOKS.iter().any(|start| bytes.starts_with(start)) {
         return Err("this is a workbook or an archive, not text; save a sheet as CSV".to_owned());
     }
     let invalid = |encoding: &'static Encoding| format!("the file is not valid {} text; save it as UTF-8", encoding.name());
     let read = match unicode_of(bytes) {
         Ok(text) => Text { text: text.into_owned(), guessed: None },
-        Err(encoding) if encoding != UTF_8 || has_letter_of_utf_8(bytes) => return Err(invalid(encoding)),
+        Err(encoding) if encoding != UTF_8 || (named.is_none() && has_letter_of_utf_8(bytes)) => return Err(invalid(encoding)),
         Err(_) => {
-            let encoding = guess(bytes);
+            let encoding = named.unwrap_or_else(|| guess(bytes));
             let text = encoding.decode_without_bom_handling_and_without_replacement(bytes).ok_or_else(|| invalid(encoding))?;
-            Text { text: text.into_owned(), guessed: Some(encoding) }
+            Text { text: text.into_owned(), guessed: named.is_none().then_some(encoding) }
         }
     };
     if read.text.contains('\0') { Err("the file is not text; save it as UTF-8".to_owned()) } else { Ok(read) }
@@ -84,7 +90,7 @@ mod tests {
         let western = ["hélène", "loïc", "benoît", "søren", "núñez", "þór", "joão", "strauß"].map(|name| (name, WINDOWS_1252));
         for (name, encoding) in western.into_iter().chain([("иванов", WINDOWS_1251)]) {
             let text = format!("subject,target\r\n{name},billing\r\n");
-            let read = decoded(&encoding.encode(&text).0).map(|read| (read.text, read.guessed));
+            let read = decoded(&encoding.encode(&text).0, None).map(|read| (read.text, read.guessed));
             assert_eq!(read, Ok((text, Some(encoding))));
         }
     }
@@ -98,10 +104,10 @@ mod tests {
             files.extend([utf_16(&text, u16::to_le_bytes), utf_16(&text, u16::to_be_bytes), text.into_bytes()]);
         }
         for (at, file) in files.iter().enumerate() {
-            assert_eq!(decoded(file).map(|read| (read.text, read.guessed.is_some())), Ok((text.to_owned(), at == 0)), "{file:?}");
+            assert_eq!(decoded(file, None).map(|read| (read.text, read.guessed.is_some())), Ok((text.to_owned(), at == 0)), "{file:?}");
         }
         for (file, cause) in [(&b"m\xc3\xbcller m\xfcller"[..], "not valid UTF-8"), (b"PK\x03\x04", "as CSV"), (b"\xff\xfen", "UTF-16LE")] {
-            assert!(decoded(file).is_err_and(|why| why.contains(cause)), "{file:?}");
+            assert!(decoded(file, None).is_err_and(|why| why.contains(cause)), "{file:?}");
         }
     }
 }

@@ -16,6 +16,7 @@ mod history;
 pub mod known_targets;
 pub mod outbound;
 pub mod past;
+pub mod promotions;
 pub mod proposals;
 pub mod relay;
 pub mod rollback;

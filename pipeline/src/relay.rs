@@ -10,6 +10,7 @@ mod branch;
 mod budget;
 mod circuit;
 mod comment;
+mod commit_text;
 mod deaths;
 pub mod description;
 mod draft;
@@ -52,6 +53,7 @@ use crate::forge::timely::Timely;
 use crate::forge::{Forge, ForgeError, MrFacts, ProjectRef};
 use crate::outbound::{Outbound, Pass};
 use crate::side_by_side::{FutureExt, side_by_side};
+pub(crate) use commit_text::CommitText;
 pub use draft::{Draft, DraftScope};
 pub use record::RelayReport;
 

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize, Serializer};
 use serde_json::{Map, Value, json};
 
 use super::Waits;
+use super::accesses::ReturningAccess;
 use super::deploys::{ChangedValue, SummaryLine};
 use super::named::Named;
 use crate::lists::Listed;
@@ -22,6 +23,8 @@ pub struct ProposalAnswer {
     pub rule: String,
     pub requested_by: String,
     pub requester: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub promotion: Option<crate::sent_promotions::PartOf>,
     /// A decision names it, and so counts for no other content.
     pub hash: String,
     pub needed: u8,
@@ -31,6 +34,9 @@ pub struct ProposalAnswer {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub explanation: Option<String>,
     pub message: Option<String>,
+    /// `explanation` and `message` as one sentence.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub why: Option<String>,
     /// Its request, after the last approval.
     pub operation_id: Option<String>,
     pub deadline: String,
@@ -42,6 +48,9 @@ pub struct ProposalAnswer {
     pub expires_at: Option<String>,
     pub duration_s: Option<u64>,
     pub temporary: bool,
+    /// Of an open grant: what would return at its end. Lists omit it.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub afterwards: Vec<ReturningAccess>,
     /// Of an open grant without a role: the role that the places give a new person. Lists omit it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub default_role: Option<String>,
@@ -53,6 +62,8 @@ pub struct ProposalAnswer {
     /// `values` by service and environment.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub summary: Vec<SummaryLine>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_rollback: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sequence: Option<u64>,
     #[serde(serialize_with = "as_written")]
@@ -102,6 +113,9 @@ pub struct WholeFile {
 pub struct CurrentAccess {
     pub attributes: Map<String, Value>,
     pub expires_at: Option<String>,
+    /// Of an open proposal: what returns at that end if nobody approves it. Lists omit it.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub afterwards: Vec<ReturningAccess>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]

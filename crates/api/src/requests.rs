@@ -4,6 +4,7 @@ use model::state::{AccessStatus, Action, OperationStatus};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
+use super::accesses::ReturningAccess;
 use super::apply::Apply;
 use super::deploys::{ChangedValue, SummaryLine};
 use super::named::Named;
@@ -25,6 +26,8 @@ pub struct RequestAnswer {
     #[serde(flatten)]
     pub origin: Origin,
     pub approval_ref: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub promotion: Option<crate::sent_promotions::PartOf>,
     pub priority: u8,
     pub expires_at: Option<String>,
     pub batch_id: Option<String>,
@@ -33,6 +36,9 @@ pub struct RequestAnswer {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub explanation: Option<String>,
     pub message: Option<String>,
+    /// `explanation` and `message` as one sentence.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub why: Option<String>,
     pub withdraw_requested: bool,
     pub withdraw_requested_at: Option<String>,
     /// Result of the wish to withdraw it, if its batch decides or has decided about that.
@@ -41,6 +47,9 @@ pub struct RequestAnswer {
     /// What a caller of the API can do after it failed or was rejected.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
+    /// The same for a person on the page.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub next_for_person: Option<String>,
     pub created_at: String,
     pub updated_at: String,
     pub settled_at: Option<String>,
@@ -114,6 +123,12 @@ pub struct Details {
     /// The role and the other attributes that a grant asks for, while its content is stored.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub attributes: Option<Map<String, Value>>,
+    /// What returns at the end of a temporary grant.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub afterwards: Vec<ReturningAccess>,
+    /// Only with `view=withdrawal`, and in the answer to a withdrawal: the older changes that Muster sends again instead of this one.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub brings_back: Vec<ReplacedChange>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub waits: Option<Waits>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -121,9 +136,20 @@ pub struct Details {
     /// It has failed in a row of this many failed pipelines, and some of them did not have it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub failed_in_a_row: Option<u64>,
+    /// Only if it has failed its pipeline: whether another one has passed since.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub has_later_pass: Option<bool>,
     /// Whether it has taken effect, if it is MERGED and a check applies its files.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub apply: Option<Apply>,
+}
+
+/// A change that a newer one has replaced while it waited.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ReplacedChange {
+    pub operation_id: String,
+    pub values: Vec<ChangedValue>,
 }
 
 /// The present access of a request's subject and target.

@@ -58,6 +58,8 @@ pub enum Ending {
     Superseded,
     /// One of its places is held now.
     Held,
+    /// It promotes a version that its source has rolled back.
+    SourceRolledBack,
     RuleChanged,
     /// The admission refused the request at its last approval.
     NotAdmitted,
@@ -85,6 +87,7 @@ impl Ending {
             Self::AccessChanged => Some("access_changed"),
             Self::Superseded => Some(SUPERSEDED),
             Self::Held => Some(HELD),
+            Self::SourceRolledBack => Some(crate::codes::SOURCE_ROLLED_BACK),
             Self::RuleChanged => Some("rule_changed"),
             Self::NotAdmitted => Some("not_admitted"),
         }

@@ -11,6 +11,7 @@ mod kept_types;
 mod limits;
 mod parse;
 mod place;
+mod promotion;
 mod purpose;
 mod renamed;
 mod replace;
@@ -40,6 +41,7 @@ pub use kept_types::keep_types;
 pub use limits::{NESTING_MAX, WRITTEN_BYTES_MAX};
 pub use place::ChangedPlace;
 pub(crate) use place::{HASH_DIGITS, distinct_words};
+pub use promotion::{PromotedVersion, PromotionPart};
 pub use purpose::{Purpose, Undoing};
 pub use renamed::{Rename, TargetFile};
 pub use replace::{is_same, replace};
@@ -57,8 +59,8 @@ pub const BATCH_BYTES_MAX: usize = 4 * 1024 * 1024;
 pub const BATCH_ITEMS_MAX: usize = 1_000;
 /// Highest priority; each step moves a request five minutes ahead, so overtaking is bounded at 45 minutes.
 pub const PRIORITY_MAX: u8 = 9;
-/// The start of the `reason` of each revoke of an offboard. A round and a settlement know such a revoke by it. From a caller, it gets quotes.
-pub const OFFBOARD_REASON: &str = "muster offboard";
+/// The start of the `reason` of each revoke of an offboard. Release 0.7.0 knows such a revoke by it.
+const OFFBOARD_REASON: &str = "muster offboard";
 /// Value of `expires_at` for an access without an end. It also removes an existing end.
 const NEVER: &str = "never";
 /// Longest `reason` of a request, and longest comment of a decision, in characters.
@@ -92,6 +94,9 @@ pub struct Request {
     pub sequence: Option<u64>,
     #[serde(default)]
     pub order: OrderOptions,
+    /// Only for a change. It is no part of the payload hash, because a repeated command has a new plan.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub promotion: Option<Box<PromotionPart>>,
     /// The access ends this many seconds after its admission, which sets `expires_at`.
     #[serde(default)]
     pub duration_s: Option<u64>,
@@ -110,6 +115,9 @@ pub struct Request {
     /// Only for Muster's revoke at the end of a temporary role: after its merge, the earlier role is granted again.
     #[serde(skip)]
     pub owes_return: bool,
+    /// A revoke of an offboard. It also passes the files that Muster cannot read, because `offboard` reports them.
+    #[serde(skip)]
+    pub is_offboard: bool,
     /// The request as its caller sent it. Set if this request has other spellings of names, or has values that the existing access keeps.
     #[serde(default)]
     pub asked: Option<Box<Request>>,
@@ -141,18 +149,13 @@ impl Request {
 
     /// The revoke of an offboard, which undoes the stored grant.
     pub fn offboarding(subject: SubjectId, target: TargetKey) -> Self {
-        Self { reason: Some(OFFBOARD_REASON.to_owned()), ..Self::expiry_revoke(subject, target) }
+        Self { is_offboard: true, reason: Some(OFFBOARD_REASON.to_owned()), ..Self::expiry_revoke(subject, target) }
     }
 
     /// The revoke of an offboard that needs no stored grant, and removes only what the places find.
     pub fn offboarding_by_places(subject: SubjectId, target: TargetKey) -> Self {
         let change = Change::Revoke(RevokeChange { removes_entries: true, ..RevokeChange::default() });
         Self { change: Some(change), ..Self::offboarding(subject, target) }
-    }
-
-    /// A caller's text as a `reason`. It must not look like that of an offboard, and must still fit with its quotes.
-    pub fn callers_reason(reason: String) -> String {
-        if reason.starts_with(OFFBOARD_REASON) { format!("{reason:?}").chars().take(REASON_MAX).collect() } else { reason }
     }
 
     /// The `reason` of an offboard's revoke, with as much of the operator's reason as fits.
@@ -188,12 +191,14 @@ impl Request {
             is_temporary: false,
             sequence: None,
             order: OrderOptions::default(),
+            promotion: None,
             duration_s: None,
             reason: None,
             is_break_glass: false,
             names_no_repository: false,
             ordered_by: None,
             owes_return: false,
+            is_offboard: false,
             asked: None,
             warnings: Vec::new(),
         }

@@ -2,5 +2,6 @@
 
 pub(crate) mod access;
 pub(crate) mod follow;
+pub(crate) mod promotions;
 pub(crate) mod start;
 pub(crate) mod values;

@@ -1,8 +1,7 @@
 //! Remembers how a receiver has failed, and decides whether it gets another call.
 //!
-//! A failed call does not show whether the event or the receiver is at fault. So it stops no other event: each event has its own pause,
-//! which is as long as it has been failing. An answer that shows a working receiver ends all pauses. To get such an answer soon, a few
-//! calls of each sweep ignore them.
+//! A failed call does not show whether the event or the receiver is at fault. So it stops no other event. Only a receiver that accepts no
+//! connection is left alone.
 //!
 //! This memory only saves calls and orders them: a process that has lost it loses no event.
 
@@ -11,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use adapters::outbound::Undelivered;
 
-/// After this many failed calls in a row, the receiver counts as down, and the pauses apply.
+/// After this many failed calls in a row, the receiver counts as down.
 const IN_A_ROW_MAX: u32 = 3;
 /// A count of failed calls ends after this time, or with the next sweep. A function behind a queue sees no sweeps.
 const COUNTED_FOR: Duration = Duration::from_secs(60);
@@ -28,13 +27,10 @@ pub enum Delay {
 
 #[derive(Debug, Default)]
 pub struct Failures {
-    /// By the id of the event.
-    failed: HashMap<String, Failed>,
+    /// The turn of each event that has failed, by its id.
+    failed: HashMap<String, u64>,
     turns: u64,
-    /// When the receiver has last shown that it works.
-    worked_at: Option<Instant>,
     in_a_row: Option<InARow>,
-    last_error: String,
     /// Of the call that has ended last.
     pub delay: Option<Delay>,
     /// The deadline of the last sweep, which tells it from the next one.
@@ -43,20 +39,13 @@ pub struct Failures {
     silence: Option<(Instant, String)>,
 }
 
-/// The failed calls of one event.
-#[derive(Debug)]
-struct Failed {
-    first: Instant,
-    last: Instant,
-    turn: u64,
-}
-
 /// The calls that have begun since the receiver has worked.
 #[derive(Debug)]
 struct InARow {
     since: Instant,
     calls: u32,
-    is_unreachable: bool,
+    /// The error, if the receiver has accepted no connection.
+    unreachable: Option<String>,
 }
 
 impl Failures {
@@ -69,14 +58,13 @@ impl Failures {
         }
     }
 
-    /// Counts a call with these events, or says why they must wait.
-    pub fn begin_call(&mut self, ids: &[&str], now: Instant) -> Result<(), Undelivered> {
+    /// Counts a call, or says why it must wait.
+    pub fn begin_call(&mut self, now: Instant) -> Result<(), Undelivered> {
         self.in_a_row.take_if(|count| now >= count.since + COUNTED_FOR);
-        let must_pause = self.is_down() && ids.iter().all(|id| self.has_pause(id, now));
 
-        let count = self.in_a_row.get_or_insert(InARow { since: now, calls: 0, is_unreachable: false });
-        if must_pause || count.is_unreachable {
-            return Err(not_sent(&self.last_error, count.since + COUNTED_FOR - now));
+        let count = self.in_a_row.get_or_insert(InARow { since: now, calls: 0, unreachable: None });
+        if let Some(error) = &count.unreachable {
+            return Err(not_sent(error, count.since + COUNTED_FOR - now));
         }
         count.calls += 1;
         Ok(())
@@ -99,11 +87,10 @@ impl Failures {
 
     /// The event that has waited longest for another call has the lowest turn. `None`: it has not failed.
     pub fn turn_of(&self, id: &str) -> Option<u64> {
-        self.failed.get(id).map(|failed| failed.turn)
+        self.failed.get(id).copied()
     }
 
-    pub fn note_working(&mut self, now: Instant) {
-        self.worked_at = Some(now);
+    pub fn note_working(&mut self) {
         self.in_a_row = None;
         self.silence = None;
     }
@@ -114,7 +101,7 @@ impl Failures {
         }
     }
 
-    pub fn note_failed(&mut self, ids: &[&str], now: Instant, error: &str) {
+    pub fn note_failed(&mut self, ids: &[&str]) {
         // Another process may have sent some of them since.
         if self.failed.len() >= REMEMBERED_EVENTS_MAX {
             self.failed.clear();
@@ -122,27 +109,18 @@ impl Failures {
 
         self.turns += 1;
         for id in ids {
-            let first = self.failed.get(*id).map_or(now, |failed| failed.first);
-            self.failed.insert((*id).to_owned(), Failed { first, last: now, turn: self.turns });
+            self.failed.insert((*id).to_owned(), self.turns);
         }
-        error.clone_into(&mut self.last_error);
     }
 
     /// No event can be the cause, so no other one is tried.
     pub fn note_unreachable(&mut self, now: Instant, error: &str) -> Undelivered {
-        self.in_a_row = Some(InARow { since: now, calls: IN_A_ROW_MAX, is_unreachable: true });
-        error.clone_into(&mut self.last_error);
+        self.in_a_row = Some(InARow { since: now, calls: IN_A_ROW_MAX, unreachable: Some(error.to_owned()) });
         not_sent(error, COUNTED_FOR)
     }
 
     pub fn note_silence(&mut self, now: Instant, error: &str) {
         self.silence = Some((now, error.to_owned()));
-    }
-
-    fn has_pause(&self, id: &str, now: Instant) -> bool {
-        let Some(Failed { first, last, .. }) = self.failed.get(id) else { return false };
-        let failing_since = self.worked_at.map_or(*first, |worked_at| worked_at.max(*first));
-        now < *last + last.saturating_duration_since(failing_since)
     }
 }
 

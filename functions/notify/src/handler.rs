@@ -1,7 +1,7 @@
 //! Posts events to one address: messages to a chat, or signed events to a program.
 //!
 //! If the receiver does not accept an event, the event is sent again: by the receiver's queue, or by the outbox if `muster serve` posts
-//! the events itself. `failures` limits the calls to a receiver that is down.
+//! the events itself. `failures` remembers how the receiver has failed.
 
 mod approvals;
 mod call;
@@ -155,7 +155,7 @@ impl<C: Clock> Notifier<C> {
             && let Some(message) = messages.pop_front()
         {
             let ids: Vec<&str> = message.covers.iter().map(|at| events[*at].0.as_str()).collect();
-            match self.begin_call(&ids, limits) {
+            match self.begin_call(limits) {
                 Err(reason) => ended.push((message, Err(reason))),
                 Ok(()) => calls.push(async move {
                     let result = self.send(&ids, &message.body, limits).await;
@@ -188,7 +188,7 @@ impl<C: Clock> Notifier<C> {
         self.config.events.iter().any(|wanted| wanted == kind).then_some(event)
     }
 
-    fn begin_call(&self, ids: &[&str], limits: Limits) -> Result<(), Undelivered> {
+    fn begin_call(&self, limits: Limits) -> Result<(), Undelivered> {
         let now = self.now();
         let mut failures = self.failures();
         if limits.is_hurried
@@ -196,7 +196,7 @@ impl<C: Clock> Notifier<C> {
         {
             return Err(silence);
         }
-        failures.begin_call(ids, now)
+        failures.begin_call(now)
     }
 
     /// Sends one message with the events of these ids. If a receiver that has just worked asks for a wait, sends it once more after that.
@@ -235,13 +235,13 @@ impl<C: Clock> Notifier<C> {
         failures.delay = None;
         let undelivered = match answer {
             Answer::Accepted => {
-                failures.note_working(now);
+                failures.note_working();
                 failures.forget(ids);
                 return Ok(());
             }
             Answer::Unreachable(error) => return Err(failures.note_unreachable(now, &error)),
             Answer::Refused(error) => {
-                failures.note_working(now);
+                failures.note_working();
                 Undelivered::Refused(error)
             }
             Answer::Failed(error) => Undelivered::Failed(error),
@@ -257,7 +257,7 @@ impl<C: Clock> Notifier<C> {
                 Undelivered::Failed(error)
             }
         };
-        failures.note_failed(ids, now, undelivered.why());
+        failures.note_failed(ids);
         Err(undelivered)
     }
 

@@ -17,5 +17,6 @@ pub(super) async fn end_proposals(relay: &Relay, report: &mut SweepReport, stop_
         let ended = end_obsolete(&relay.store, obsolete, &Principal::muster(), stop_at).await;
         count += noted(ended, report)?.len();
     }
+    noted(Box::pin(pipeline::promotions::end_all_rolled_back(&relay.store)).await, report)?;
     Ok(count)
 }

@@ -9,6 +9,7 @@ pub mod decide;
 pub mod deny;
 pub mod drift;
 mod due;
+mod encoding;
 pub mod forget;
 pub mod grant;
 mod headings;

@@ -19,6 +19,7 @@ mod pace;
 pub mod paged;
 pub mod phrases;
 pub mod places_file;
+pub mod promotions;
 pub mod proposals;
 pub mod repository;
 pub mod send_order;

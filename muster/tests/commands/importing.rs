@@ -16,7 +16,7 @@ const SHEET: &str = "\u{feff}Changes in May;;;;\r\n\r\nE-Mail;Team;Action;Role;V
     dan@example.com;db;grant;;03/04/2097\r\n\
     eve@example.com;db;revoke;;\r\n";
 
-async fn import(server: &Server, text: &str, options: &[&str]) -> Done {
+async fn import(server: &Server, text: impl AsRef<[u8]>, options: &[&str]) -> Done {
     let file = tempfile::NamedTempFile::new().expect("a file");
     std::fs::write(&file, text).expect("it can be written");
     server.run(&[&["import", file.path().to_str().expect("a path of plain letters"), "--json"], options].concat()).await
@@ -42,7 +42,7 @@ async fn a_repeated_import_requests_only_what_is_missing() {
 
     // An interrupted import has sent only its first row.
     assert_eq!(server.run(&["pause", "-m", "keep the requests waiting"]).await.code, Some(0));
-    let first = import(&server, &SHEET.split_inclusive('\n').take(4).collect::<String>(), &[]).await;
+    let first = import(&server, SHEET.split_inclusive('\n').take(4).collect::<String>(), &[]).await;
     assert_eq!((first.code, results(&first).as_str()), (Some(0), "4 requested"));
     check(&["--dry-run"], "under_way", "would_request").await;
     check(&[], "under_way", "requested").await;
@@ -68,6 +68,27 @@ async fn a_repeated_import_requests_only_what_is_missing() {
     assert_eq!(file("cy"), None);
     check(&["--wait"], "unchanged", "merged").await;
     assert!(file("cy").is_some());
+    assert_eq!(server.end().await, Some(0));
+}
+
+#[tokio::test]
+async fn no_name_rests_on_a_guessed_encoding() {
+    let journey = Journey::new().await;
+    let server = Server::start(&journey, &[]).await;
+    let person = async |sheet: &[u8], options: &[&str]| {
+        let done = import(&server, sheet, &[&["--action", "grant", "--dry-run"], options].concat()).await;
+        assert_eq!(done.code, Some(0), "{done:?}");
+        done.json()["rows"][0]["subject_id"].clone()
+    };
+
+    let polish = b"person,target\r\n\xa3ukasz,db\r\n";
+    let refused = import(&server, polish, &["--action", "grant"]).await;
+    assert!(refused.code == Some(2) && format!("{refused:?}").contains("--encoding"), "{refused:?}");
+    assert_eq!(person(polish, &["--encoding", "windows-1250"]).await, "Łukasz");
+    assert_eq!(person(b"person,target\rm\x9fller,db\r", &["--encoding", "macintosh"]).await, "müller");
+
+    assert_eq!(person("person,target\nŁukasz,db".as_bytes(), &["--encoding", "windows-1252"]).await, "Łukasz");
+    assert_eq!(person(b"person,target,Manager\r\nann,db,M\xfcller\r\n", &["--column", "Manager=ignore"]).await, "ann");
     assert_eq!(server.end().await, Some(0));
 }
 

@@ -20,6 +20,7 @@ use shared::transactions::admit::{SendAgain, SendAgainOutcome};
 use super::{EffectError, Relay, begin_fail};
 use crate::branch::{follow_members, tell_unread};
 use crate::forge::ProjectRef;
+use crate::promotions;
 use crate::settlement::{newer_values, settle};
 
 /// A round reads the files of at most so many requests that wait for the reader.
@@ -63,6 +64,7 @@ impl Relay {
         let has_sent = self.send_replaced_again(partition, deadline).await?;
         let has_holds = !self.waiting_holds(partition).await?.is_empty();
         if has_holds {
+            Box::pin(promotions::end_all_rolled_back(&self.store)).await?;
             Box::pin(self.stop_siblings(partition, deadline)).await?;
         }
         let Some(active) = corrections::active(&self.store, partition).await? else { return Ok(has_sent || has_holds) };
@@ -122,8 +124,8 @@ impl Relay {
         Ok(holds)
     }
 
-    /// Begins to fail the active batch if a member is withdrawn, a place or an environment of a member is held, or a hold waits for its slot. The other
-    /// members wait again.
+    /// Begins to fail the active batch if a member is withdrawn, a place or an environment of a member is held, a promoted version
+    /// is rolled back, or a hold waits for its slot. The other members wait again.
     pub(super) async fn gives_way(&self, partition: &PartitionKey, batch: BatchId) -> Result<bool, StoreError> {
         let all = marks::of_batch(&self.store, batch).await?;
         let members: Vec<&Mark> = all.iter().filter(|mark| mark.stage() == Stage::InBatch).collect();
@@ -135,6 +137,8 @@ impl Relay {
             (HELD, "a hold lands first; the requests of this batch wait again")
         } else if Box::pin(self.meets_new_hold(partition, batch, &members)).await? {
             (HELD, "an environment that the batch changes is now held; its requests wait again")
+        } else if Box::pin(promotions::has_rolled_back_source(&self.store, &members)).await? {
+            (HELD, "a version that the batch promotes was rolled back in its source; the other requests wait again")
         } else {
             return Ok(false);
         };

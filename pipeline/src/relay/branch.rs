@@ -44,12 +44,8 @@ impl Relay {
             return Ok(false);
         };
 
-        // A commit that a person has amended also has the trailer, so the content decides.
-        let is_same = match &batch.head_sha {
-            Some(stored) => self.forge.changed_files(project, stored, head).await.map(|files| files.is_empty()).map_err(EffectError::from),
-            None => Box::pin(is_as_rendered(self, batch, commit)).await,
-        };
-        match is_same {
+        // A commit that a person has amended also has the trailer.
+        match Box::pin(is_as_rendered(self, batch, commit)).await {
             Err(EffectError::Forge(ForgeError::NotFound { .. })) => Ok(false),
             is_same => is_same,
         }

@@ -8,16 +8,13 @@ mod stop;
 
 use model::decide::claim::render::{Rendered, RenderedFile};
 use model::decide::claim::words::words;
-use model::decide::values::secrets::SecretFiles;
 use model::ids::ClaimToken;
-use model::message::Message;
 use shared::read::settle::batch::{self, Batch};
-use shared::read::settle::requesters::{Requested, requested};
 use shared::transactions::deliveries::{Delivery, LeaseToken};
 use shared::transactions::settle::record_merge_request::{RecordMergeRequest, RecordMergeRequestOutcome};
 
-use super::description::{Values, description, words_of_accesses};
-use super::{Effected, Performed, Relay, message, project_of};
+use super::description::{Values, description};
+use super::{CommitText, Effected, Performed, Relay, project_of};
 use crate::forge::trailer::TRAILER;
 use crate::forge::{CommitAnswer, CommitPlan, FileAction, MergeRequestPlan};
 use crate::service_layouts::ServiceLayouts;
@@ -53,18 +50,12 @@ impl Relay {
             return Err(Stop::AlreadyApplied { expelled, has_other_names });
         }
 
-        let requested = requested(&self.store, batch.id).await?;
-        let access_words = words_of_accesses(&batch.layout, &requested, &members);
-        let secrets = SecretFiles::of_batch(&members, &base, &files, &batch.secrets).with_access_words(access_words);
+        let CommitText { title: commit_title, message, requested, effective, secrets } =
+            CommitText::of(&self.store, batch, &members, &base, &files).await?;
         let changes = words(&files, &secrets);
-        let usual = format!("Muster: {} for {}", message::counted(&requested), batch.partition);
-        let value_changes = message::value_changes(&self.store, &requested).await?;
-        let written = files.iter().map(|file| file.path.clone()).collect();
-        let effective = message::effective(&self.store, batch, value_changes, &written).await?;
-        let message = message::text(batch, &requested, &effective, &secrets, usual);
-        let commit_title = message.title();
 
-        let commit = commit_plan(batch, sha, &requested, files, message);
+        let actions = files.into_iter().map(action).collect();
+        let commit = CommitPlan { branch: batch.branch(), start_sha: sha, message, token_hex: batch.token.hex(), actions };
         let head_sha = self.make_commit(batch, &commit, members.len()).await?;
         self.check_still_runs(batch).await?;
 
@@ -128,14 +119,6 @@ impl Relay {
 fn reviewers(batch: &Batch) -> Vec<String> {
     let objectors = batch.earlier_objectors.iter().filter(|name| !batch.reviewers.contains(name));
     batch.reviewers.iter().chain(objectors).cloned().collect()
-}
-
-/// The commit's message consists of the text of the partition, the requests with their requesters and approvers, and the trailers.
-fn commit_plan(batch: &Batch, start_sha: String, requested: &[Requested], files: Vec<RenderedFile>, mut text: Message) -> CommitPlan {
-    text.add(&message::requests(requested));
-    let message = text.ended_by(&trailer(batch.token)) + "\n";
-    let actions = files.into_iter().map(action).collect();
-    CommitPlan { branch: batch.branch(), start_sha, message, token_hex: batch.token.hex(), actions }
 }
 
 fn action(file: RenderedFile) -> FileAction {

@@ -21,7 +21,7 @@ use super::look::{Observed, report};
 use crate::contents::base;
 use crate::difference::{self, Differing};
 use crate::forge::{At, Commit, ForgeResult, Kind, MrFacts, PathQuery, Update};
-use crate::relay::{EffectError, Relay, project_of};
+use crate::relay::{CommitText, EffectError, Relay, project_of};
 
 /// After this time in the step `UpdatingBranch`, the update has failed.
 const UPDATE_S: i64 = 120;
@@ -88,7 +88,7 @@ pub(super) async fn compare(relay: &Relay, batch: &Batch, head_sha: &str) -> Res
     Ok(Compared { head, start_sha: Some(start_sha), said })
 }
 
-/// Whether this commit adds exactly the files of the batch to the target branch. The batch may have ended.
+/// Whether this commit adds exactly the files of the batch to the target branch, with Muster's message. The batch may have ended.
 pub(crate) async fn is_as_rendered(relay: &Relay, batch: &Batch, commit: &Commit) -> Result<bool, EffectError> {
     let (Some(start_sha), [parent]) = (&batch.start_sha, &commit.parents[..]) else { return Ok(false) };
     let project = project_of(batch);
@@ -103,6 +103,11 @@ pub(crate) async fn is_as_rendered(relay: &Relay, batch: &Batch, commit: &Commit
     Box::pin(crate::rollback::prepare_again(relay, &batch.partition, &project, &mut members)).await?;
     let files = base(start, &places, &members).await?;
     let written = render_with_places(&places, &members, &files, &[String::new()], &batch.secrets).files;
+
+    let text = CommitText::of(&relay.store, batch, &members, &files, &written).await?;
+    if !text.message.split_whitespace().eq(commit.message.split_whitespace()) {
+        return Ok(false);
+    }
 
     let differing = difference::between(At { commit: parent, ..start }, At { commit: &commit.id, ..start }).await?;
     Ok(differing.len() == written.len() && written.iter().all(|file| has_file(&differing, file)))

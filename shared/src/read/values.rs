@@ -5,7 +5,9 @@
 pub mod apply;
 mod asked;
 pub mod current;
+mod ended;
 pub mod layouts;
+pub mod promotions;
 pub mod read_files;
 pub mod rollbacks;
 
@@ -14,6 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::decide::values::changed::Landed;
 use model::ids::{BatchId, OperationId, PartitionKey, TargetKey};
+use model::moment::Moment;
 use model::rows::FromRow;
 use mysql_async::Params;
 use serde_json::json;
@@ -26,6 +29,8 @@ pub use asked::{Asked, AskedValue, LISTED_MAX, of_requests};
 
 /// `muster history` and a rollback read this many changes of a file.
 pub const HISTORY_MAX: u32 = 1_000;
+/// The list of the commits by hand has this many changed keys.
+const BY_HAND_MAX: u32 = 5_000;
 /// Rows that [`keys_after`] reads. A key has about two.
 const SECTION_ROWS: usize = 12_000;
 /// The history of so few keys is read key by key, because other keys of their file may change more often.
@@ -108,6 +113,14 @@ const READ_OF_REQUEST: &str = select_landed!(
     "operation own FORCE INDEX (PRIMARY) \
     STRAIGHT_JOIN value_change changed FORCE INDEX (PRIMARY) ON changed.batch_id = own.batch_id AND changed.operation_id = own.operation_id",
     " AND own.operation_id = ? ORDER BY changed.number"
+);
+
+/// Only the first value of a file that a commit has added has an author.
+const READ_BY_HAND: &str = select_landed!(
+    "values.read_by_hand",
+    "value_change changed FORCE INDEX (idx_value_seen)",
+    " AND changed.seen_at >= CAST(? AS DATETIME(6)) AND (NOT (changed.old_value <=> changed.new_value) OR changed.author IS NOT NULL) \
+    ORDER BY changed.seen_at DESC LIMIT ?"
 );
 
 pub(crate) const READ_BRANCHES: &str =
@@ -225,4 +238,9 @@ pub async fn before(store: &Store, keys: &[&KnownKey], (batch, entry): (BatchId,
 /// Empty unless the request is merged.
 pub async fn of_merged(store: &Store, operation: &OperationId) -> Result<Vec<Landed>, StoreError> {
     landed(store, READ_OF_REQUEST, (operation,)).await
+}
+
+/// What the commits of others have changed since this time, the newest first.
+pub async fn by_hand(store: &Store, since: Moment) -> Result<Vec<Landed>, StoreError> {
+    landed(store, READ_BY_HAND, (since, BY_HAND_MAX)).await
 }

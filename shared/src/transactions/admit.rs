@@ -40,7 +40,7 @@ use serde::{Deserialize, Serialize};
 use crate::tx::outcomes;
 pub use admissions::{Admissions, MemberAnswer, admit_all, admit_one, admit_or_rehearse};
 pub use again::{SendAgain, SendAgainOutcome};
-pub(crate) use approved::Approved;
+pub(crate) use approved::{AdmittedTogether, Approved, NotAdmitted, admit_approved};
 pub use refusals::{Topic, topics_of, with_earlier_refusals};
 pub use replace::{ReplaceWaiting, ReplaceWaitingOutcome};
 pub(crate) use reviewed::{Revokes, reviewed_revokes};
@@ -165,7 +165,11 @@ outcomes! {
         /// The key was used before, with another command that was refused.
         KeyOfRefusal = "key_of_refusal",
         TooManyProposals { open_max: u64 } = "too_many_proposals",
-        NotAllowed { reason: String } = "not_allowed",
+        NotAllowed {
+            reason: String,
+            #[serde(skip_serializing_if = "Option::is_none")]
+            code: Option<model::codes::RefusalCode>,
+        } = "not_allowed",
         /// The rules were not confirmed for too long.
         RulesStale = "rules_stale",
         /// The status of the access does not allow this action; `None`: there is no access.

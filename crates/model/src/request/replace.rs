@@ -33,7 +33,7 @@ fn is_same_edit(a: &FileEdit, b: &FileEdit) -> bool {
 pub fn replace(granted: &GrantChange, mut wanted: GrantChange) -> Result<GrantChange, Vec<String>> {
     for file in &mut wanted.writes.files {
         if let Some(own) = granted.writes.files.iter().find(|own| own.path == file.path) {
-            file.base = base_over(own, file.base.take());
+            file.base = base_over(own, file);
         }
     }
     let edited = wanted.writes.edits_by_path();
@@ -64,14 +64,23 @@ pub fn replace(granted: &GrantChange, mut wanted: GrantChange) -> Result<GrantCh
 
 /// The `base` of a file that the access wrote, and that the new grant writes again. If the file existed before the access, its `base` still
 /// prevents that a revoke deletes it.
-fn base_over(own: &FileChange, given: Option<Base>) -> Option<Base> {
+fn base_over(own: &FileChange, wanted: &FileChange) -> Option<Base> {
+    let given = wanted.base.clone();
     let Some(content) = &own.content else { return given };
-    let is_made = !matches!(own.base, Some(Base::Sha256(_)));
-    let hash = Base::Sha256(hex::encode(Sha256::digest(content)));
+    let own_hash = hex::encode(Sha256::digest(content));
+    let existed_before = matches!(own.base, Some(Base::Sha256(_)));
+    if existed_before {
+        return given.or(Some(Base::Sha256(own_hash)));
+    }
+
+    let is_repeated = wanted.content == own.content;
+    let as_granted = Base::Written(blob_id(content));
     match given {
-        None if !is_made => Some(hash),
-        None => Some(Base::Written(blob_id(content))),
-        Some(given) if is_made && given == hash => Some(Base::Written(blob_id(content))),
+        None => Some(as_granted),
+        Some(Base::Sha256(hash)) if hash == own_hash => Some(as_granted),
+        // The file gets the content of the access again, so a revoke may still delete it.
+        Some(Base::Absent) if is_repeated => Some(as_granted),
+        Some(Base::Sha256(hash)) if is_repeated => Some(Base::Written(hash)),
         given => given,
     }
 }

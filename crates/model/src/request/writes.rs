@@ -35,7 +35,7 @@ pub enum Base {
     Absent,
     /// Lower-case hex SHA-256 of the content.
     Sha256(String),
-    /// The file is as this access wrote it, or absent. The value is Git's id of the blob.
+    /// The file belongs to this access. It is absent, or has this content: Git's id of the blob, or the SHA-256 that the caller has sent.
     Written(String),
 }
 

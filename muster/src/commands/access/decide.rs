@@ -1,6 +1,7 @@
 //! `muster approve` and `muster deny`. A decision names the hash of what the owner saw, so it counts for no other content.
 
 use api::proposals::{NewDecision, ProposalAnswer};
+use api::sent_promotions::{SentPromotion, SentService};
 use clap::Args;
 use model::state::{OwnerVerdict, ProposalStatus};
 use reqwest::Method;
@@ -10,13 +11,15 @@ use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Call, Client};
 use crate::commands::base::confirm::agreed;
 use crate::commands::base::ids::id_to_change;
+use crate::commands::base::phrases::counted;
+use crate::commands::base::promotions;
 use crate::commands::base::proposals::{approvals, path, request_id, show, who_must_approve};
 use crate::commands::base::repository::{Label, Served};
 use crate::screen::Screen;
 
 #[derive(Debug, Args)]
 pub struct Decide {
-    /// Id of the proposal; its last 8 characters are enough
+    /// Id of the proposal or the promotion; its last 8 characters are enough
     id: String,
     /// A comment for the requester and the audit
     #[arg(long, short = 'm', value_name = "TEXT")]
@@ -24,12 +27,15 @@ pub struct Decide {
     /// Do not ask for confirmation
     #[arg(long, short)]
     yes: bool,
-    /// Decide without a question, but only if the proposal has this hash, which `show` prints
+    /// Decide without a question, but only if it has this hash, which `show` prints
     #[arg(long)]
     hash: Option<String>,
 }
 
 pub async fn decide(client: &Client, verdict: OwnerVerdict, decide: Decide, screen: &Screen) -> Result<(), Failure> {
+    if let Some(promotion) = promotions::find(client, &decide.id).await? {
+        return decide_promotion(client, verdict, decide, &promotion, screen).await;
+    }
     let id = &id_to_change(client, &decide.id).await?;
     let mut proposal: Answer<ProposalAnswer> = client.read(Call::get(path(id))).await?;
     Served::for_labels(client).await.add_label(&mut proposal.json);
@@ -51,6 +57,44 @@ pub async fn decide(client: &Client, verdict: OwnerVerdict, decide: Decide, scre
     };
     screen.answer(&decided.json, |screen| screen.say(&format!("\n{result}")));
     Ok(())
+}
+
+/// One decision counts for each service that the person may decide.
+async fn decide_promotion(
+    client: &Client,
+    verdict: OwnerVerdict,
+    decide: Decide,
+    promotion: &SentPromotion,
+    screen: &Screen,
+) -> Result<(), Failure> {
+    promotions::show(promotion, screen);
+    let Some(hash) = promotion.hash.clone() else {
+        return Err(Failure::new(Kind::No, "no service of this promotion waits for your decision"));
+    };
+    let own: Vec<&SentService> = promotion.services.iter().filter(|service| service.may_decide).collect();
+    if !decide.yes && decide.hash.is_none() {
+        let names: Vec<&str> = own.iter().map(|service| service.service.as_str()).collect();
+        let question = format!("\nDo you {verdict} {} ({})", counted(own.len(), "service"), names.join(", "));
+        agreed("this decides the promotion", async || Ok(question)).await?;
+    }
+
+    let hash = decide.hash.map_or(hash, |hash| hash.to_lowercase());
+    let body = json!(NewDecision { verdict: verdict.to_string(), hash, comment: decide.comment });
+    let path = format!("{}/decisions", promotions::path(&promotion.promotion_id));
+    let decided: Answer<SentPromotion> = client.read(Call { method: Method::POST, body: Some(&body), ..Call::get(path) }).await?;
+
+    let mut services: Vec<&SentService> = decided.services.iter().collect();
+    services.retain(|service| own.iter().any(|before| before.proposal_id == service.proposal_id));
+    screen.answer(&decided.json, |screen| {
+        screen.say("");
+        services.iter().for_each(|service| screen.say(&promotions::state(service, screen)));
+        if verdict == OwnerVerdict::Approve {
+            screen.say(&format!("Follow the promotion: muster watch {}", screen.id(&decided.promotion_id)));
+        }
+    });
+    let is_refused = |service: &SentService| verdict == OwnerVerdict::Approve && service.operation_id.is_none() && !service.is_underway;
+    services.retain(|service| service.may_decide || is_refused(service));
+    promotions::none_of("your decision does not count for these services", services.into_iter(), screen)
 }
 
 /// Saves a person a question whose answer the server would refuse.

@@ -14,6 +14,7 @@ use model::state::OperationStatus;
 use serde_json::json;
 use tokio::time::Instant;
 
+use super::encoding::{self, NamedEncoding};
 use super::headings::{self, Chosen, Column};
 use super::sheet::{self, notes};
 use crate::client::failure::{Failure, Kind};
@@ -39,6 +40,8 @@ pub struct Import {
     /// How to read a date such as 03/04/2027 [default: its row fails]
     #[arg(long, value_name = "ORDER")]
     dates: Option<dates::Order>,
+    #[command(flatten)]
+    named: NamedEncoding,
     /// Why you ask, for the approvers and the audit
     #[arg(long, short = 'm', value_name = "TEXT")]
     reason: Option<String>,
@@ -57,12 +60,13 @@ pub struct Import {
 
 pub async fn import(client: &Client, import: Import, screen: &Screen) -> Result<(), Failure> {
     let wrong = |why: String| Failure::new(Kind::Usage, format!("{}: {why}", import.file.display()));
-    let Text { text, guessed } = input::read(&import.file).map_err(wrong)?;
+    let Text { text, guessed } = input::read(&import.file, import.named.encoding).map_err(wrong)?;
     let sheet = sheet::read(&text, &import.columns).map_err(wrong)?;
     if import.action.is_none() && !sheet.columns.contains(&Column::Action) {
         return Err(wrong("there is no column action; add one, or add --action grant or --action revoke".to_owned()));
     }
-    let mut notes = notes(&sheet, guessed);
+    encoding::confirm(&sheet, guessed, screen).map_err(wrong)?;
+    let mut notes = notes(&sheet);
     if import.dry_run && sheet.lines.len() > send::ROWS_AT_ONCE {
         notes.push(format!("A dry run checks seats and the limit of proposals for only {} rows at a time.", send::ROWS_AT_ONCE));
     }

@@ -4,12 +4,13 @@ mod file;
 
 use std::path::{Path, PathBuf};
 
-use api::ops::persons::{CONFIRM_ONE_PERSON, KeptEnd, Linked, PersonNames};
+use api::ops::persons::{KeptEnd, Linked, PersonNames};
 use api::ops::{Changed, Outcome, orders};
 use clap::Args;
 use serde::Serialize;
 use serde_json::json;
 
+use super::encoding::{self, NamedEncoding};
 use super::headings::Chosen;
 use super::names::other_names;
 use crate::client::failure::{Failure, Kind};
@@ -18,6 +19,7 @@ use crate::commands::base::confirm::{can_ask, is_confirmed};
 use crate::commands::base::orders::Signed;
 use crate::commands::base::phrases::{counted, result};
 use crate::commands::base::send_order::order;
+use crate::input::{self, Text};
 use crate::screen::Screen;
 
 const USAGE: &str = "muster link [OPTIONS] --reason <TEXT> <PERSON> <NAME>...
@@ -38,6 +40,8 @@ pub struct Link {
     /// Meaning of a heading that Muster does not know, such as Konto=name or Manager=ignore; repeat the option for several headings
     #[arg(long = "column", value_name = "HEADING=MEANING", value_parser = file::chosen, conflicts_with = "subject")]
     columns: Vec<Chosen>,
+    #[command(flatten)]
+    named: NamedEncoding,
     /// Do not ask before linking names that look like two persons
     #[arg(long, short)]
     yes: bool,
@@ -102,7 +106,7 @@ async fn send(client: &Client, person: &str, names: &[String], link: &Link, scre
         Ok(answered) => return Ok(answered),
         Err(failure) => failure,
     };
-    let Some((doubt, _)) = failure.message().split_once(CONFIRM_ONE_PERSON) else { return Err(failure) };
+    let Ok(api::ops::Refusal { doubt: Some(doubt), .. }) = serde_json::from_value(failure.to_json()) else { return Err(failure) };
     if link.yes {
         screen.progress(&format!("Warning: {doubt}."));
     } else if !can_ask(screen) || !is_confirmed(&format!("{doubt}. A link gives each name the rights of the other. Are they one person")) {
@@ -130,7 +134,10 @@ fn show_consequences(person: &str, linked: &Linked, screen: &Screen) {
 /// A refused row does not stop the others. A company's list usually has one: that of the operator.
 async fn link_file(client: &Client, path: &Path, link: &Link, screen: &Screen) -> Result<(), Failure> {
     let wrong = |why: String| Failure::new(Kind::Usage, format!("{}: {why}; nothing was linked", path.display()));
-    let (rows, notes) = file::rows(&crate::input::read(path).map_err(wrong)?, &link.columns).map_err(wrong)?;
+    let Text { text, guessed } = input::read(path, link.named.encoding).map_err(wrong)?;
+    let sheet = file::sheet(&text, &link.columns).map_err(wrong)?;
+    encoding::confirm(&sheet, guessed, screen).map_err(wrong)?;
+    let (rows, notes) = file::rows(&sheet, &link.columns).map_err(wrong)?;
     notes.iter().for_each(|note| screen.progress(note));
     let signed = &link.signed;
     let mut done = FileResult { notes, ..FileResult::default() };

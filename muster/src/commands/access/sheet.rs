@@ -91,12 +91,9 @@ fn cell(text: &str) -> String {
     trimmed(quoted.or(marked).unwrap_or(text)).to_owned()
 }
 
-/// Says what was guessed or left out.
-pub(super) fn notes(sheet: &Sheet, guessed: Option<&'static encoding_rs::Encoding>) -> Vec<String> {
+/// Says what was left out.
+pub(super) fn notes(sheet: &Sheet) -> Vec<String> {
     let mut notes = Vec::new();
-    if let Some(encoding) = guessed {
-        notes.push(format!("The file is not Unicode, so it is read as {}. Check the names with accents.", encoding.name()));
-    }
     notes.extend(sheet.title.iter().map(|line| format!("Row {} is ignored, because it is above the headings.", line.number)));
     for (at, heading) in sheet.headings.cells.iter().enumerate().filter(|(at, _)| sheet.columns[*at] == Column::Ignored) {
         if sheet.lines.iter().any(|line| line.cells.get(at).is_some_and(|cell| !cell.is_empty())) {

@@ -26,6 +26,10 @@ impl<'p> Outcome<'p> {
         self.admitted.is_some() && self.failure.is_none()
     }
 
+    pub fn needs_approval(&self) -> bool {
+        matches!(self.admitted, Some(Admitted::Proposal(_)))
+    }
+
     pub fn tell_admission(&self, screen: &Screen) {
         let service = &self.service.service;
         match &self.admitted {
@@ -42,8 +46,7 @@ impl<'p> Outcome<'p> {
 
     /// Adds the result to the service's part of the plan.
     pub fn add_to(&self, document: &mut Value, options: &Options) {
-        let is_proposal = matches!(self.admitted, Some(Admitted::Proposal(_)));
-        document["needs_approval"] = json!(is_proposal);
+        document["needs_approval"] = json!(self.needs_approval());
         document["exit_code"] = json!(self.failure.as_ref().map_or(0, Failure::code));
         document["error"] = json!(self.failure.as_ref().map(Failure::message));
         if !options.dry_run {

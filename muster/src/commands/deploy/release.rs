@@ -20,13 +20,14 @@ use crate::client::{Answer, Call, Client};
 use crate::commands::base::ids::{Candidate, check_length, only};
 use crate::commands::base::options;
 use crate::commands::base::orders::Signed;
+use crate::commands::base::promotions;
 use crate::commands::base::repository::{Destination, Files, Label, Served, WhichBranch};
 use crate::commands::base::send_order::order;
 use crate::screen::Screen;
 
 #[derive(Debug, Args)]
 pub struct Release {
-    /// The held file, as for `muster set`; or the ID that `muster holds` shows; or a service, with --env
+    /// The held file, as for `muster set`; the ID that `muster holds` shows, or that of a promotion; or a service, with --env
     #[arg(value_name = "FILE")]
     held: String,
     /// Release only the holds of these keys [default: all holds of the file]
@@ -96,6 +97,16 @@ pub async fn release(client: &Client, release: Release, screen: &Screen) -> Resu
     let Release { held, keys: wanted, env, reason, reset_sequence, which, dry_run } = release;
     if let Some(environment) = env {
         let ids = holds_of_service(client, &held, &environment, &which, screen).await?;
+        return end(client, &Served::read(client, which.target.as_deref()).await?, ids, reason, screen).await;
+    }
+    if wanted.is_empty()
+        && !reset_sequence
+        && let Some(promotion) = promotions::find(client, &held).await?
+    {
+        let ids: BTreeSet<String> = promotion.services.iter().flat_map(|service| service.holds.clone()).collect();
+        if ids.is_empty() {
+            return Err(Failure::new(Kind::NotFound, "no key of this promotion is held. List the holds: muster holds"));
+        }
         return end(client, &Served::read(client, which.target.as_deref()).await?, ids, reason, screen).await;
     }
 

@@ -39,7 +39,12 @@ pub(super) async fn all(
     for outcome in outcomes {
         let service = outcome.service;
         let Some(planned) = &service.request else { continue };
-        let body = addressed(options.body(&planned.subject_id, exact_json(&planned.change).map_err(wrong)?), to);
+        let mut change = exact_json(&planned.change).map_err(wrong)?;
+        // A command that is repeated with its --key continues the same promotion.
+        if let Some(promotion) = change.get_mut("promotion") {
+            promotion["key"] = json!(key);
+        }
+        let body = addressed(options.body(&planned.subject_id, change), to);
         items.push((outcome, NewRequest { idempotency_key: Some(own_key(&key, &service.service)), ..body }));
     }
 

@@ -1,4 +1,4 @@
-//! No event holds back another, and a receiver that is down gets few calls: with the outbox of a server, and with the queue of a stack.
+//! No event holds back another, and a receiver that is down gets no flood: with the outbox of a server, and with the queue of a stack.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -244,37 +244,36 @@ async fn a_hundred_events_that_time_out_delay_many_good_ones_by_two_sweeps() {
 }
 
 #[tokio::test]
-async fn after_a_long_outage_any_answer_of_a_working_receiver_ends_all_pauses() {
-    for (new, is_delivered) in [("accepted", true), ("refused", true), ("bad", false)] {
-        let program = Program::failing("bad", Fault::Status(502));
+async fn after_a_long_outage_a_hundred_refused_events_delay_a_good_one_by_two_sweeps() {
+    for fault in UNCLEAR_FAULTS {
+        let program = Program::failing("bad", fault);
         program.fail("good", Fault::Status(502));
-        program.fail("refused", Fault::Status(400));
         let outbox = Outbox::with(&program, &hundred_bad_and_a_good(50)).await;
         for _ in 0..9 {
             outbox.sweep().await;
         }
 
         program.repair("good");
-        outbox.hurry(new).await;
+        for _ in 0..3 {
+            outbox.sweep().await;
+        }
 
-        assert_eq!(outbox.sweep().await.iter().any(|id| id == "good"), is_delivered, "{new}");
+        assert_eq!(program.accepted(), ["good"], "{fault:?}");
     }
 }
 
 #[tokio::test]
-async fn a_receiver_that_is_down_gets_each_event_after_growing_pauses() {
+async fn a_receiver_that_is_down_gets_each_event_once_in_a_sweep() {
     for fault in UNCLEAR_FAULTS.into_iter().chain([Fault::Status(500)]) {
         let program = Program::failing("", fault);
         let outbox = Outbox::with(&program, &many("old", 30)).await;
 
-        let mut calls = Vec::new();
-        for _ in 0..32 {
-            calls.push(outbox.sweep().await.len());
+        for _ in 0..4 {
+            // A sweep may repeat one call after `Retry-After`.
+            let calls = outbox.sweep().await.len();
+            assert!((30..=31).contains(&calls), "{fault:?}: {calls}");
         }
 
-        // Each sweep has three calls that ignore the pauses, and may repeat one after `Retry-After`.
-        assert!(calls.iter().sum::<usize>() <= 30 * 6 + 32 * 4, "{fault:?}: {calls:?}");
-        assert!(calls.iter().all(|calls| *calls >= 3), "{fault:?}: {calls:?}");
         program.repair("");
         assert_eq!(outbox.sweep().await, many("old", 30), "{fault:?}");
     }

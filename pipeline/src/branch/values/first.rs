@@ -238,7 +238,7 @@ impl<'r> RequestedKeys<'r> {
     }
 
     /// Whether a commit has set this key last, and a request has another name for it.
-    fn rename(&self, known: &Landed) -> bool {
+    fn has_other_name_for(&self, known: &Landed) -> bool {
         let (Some(file), None) = (self.0.get(known.path.as_str()), &known.operation_id) else { return false };
         let near = file.by_place.near(known.place.as_ref()).chain(file.by_name.get(&known.key).into_iter().flatten().copied());
         near.map(|number| file.keys[number]).any(|(key, place)| known.key != key && is_same_value(known, place))
@@ -254,7 +254,7 @@ pub(crate) async fn without_renamed(store: &Store, present: Vec<Landed>, changes
 
     let mut staying = Vec::new();
     for known in present {
-        if !requested.rename(&known) || rows_of_commits(store, &known).await?.is_none() {
+        if !requested.has_other_name_for(&known) || rows_of_commits(store, &known).await?.is_none() {
             staying.push(known);
         }
     }
@@ -288,7 +288,7 @@ pub(in crate::branch) async fn drop_renamed(
     }
     let mut replaced = BTreeSet::new();
     for known in &present {
-        if requested.rename(known) {
+        if requested.has_other_name_for(known) {
             replaced.extend(rows_of_commits(store, known).await?.unwrap_or_default());
         }
     }

@@ -143,7 +143,7 @@ pub async fn page(store: &Store, ids: Listed<ProposalId>) -> Result<Listed<Propo
 }
 
 /// Newest first.
-async fn read(store: &Store, ids: &[&ProposalId]) -> Result<Vec<ProposalView>, StoreError> {
+pub async fn read(store: &Store, ids: &[&ProposalId]) -> Result<Vec<ProposalView>, StoreError> {
     let ids = json!(ids).to_string();
     let mut rows: Vec<ProposalRow> = store.rows(READ_PROPOSALS, (&ids,)).await?;
     rows.sort_unstable_by(|a, b| b.proposal_id.cmp(&a.proposal_id));

@@ -14,9 +14,8 @@ impl RequestView {
 
     pub fn into_answer(self, details: Details, may_withdraw: bool) -> RequestAnswer {
         let withdrawal = self.withdrawal().map(str::to_owned);
-        let next = self.next(details.failed_in_a_row);
         let is_in_force = self.binding.as_ref().is_some_and(|binding| binding.in_force);
-        RequestAnswer {
+        let mut answer = RequestAnswer {
             operation_id: self.operation_id.to_string(),
             status: self.status.into(),
             action: self.action.into(),
@@ -26,6 +25,7 @@ impl RequestView {
             requested_by: self.requested_by,
             origin: self.origin,
             approval_ref: self.approval_ref,
+            promotion: None,
             priority: self.priority,
             expires_at: self.expires_at,
             batch_id: self.batch_id.map(|id| id.to_string()),
@@ -35,7 +35,9 @@ impl RequestView {
             withdraw_requested: self.withdraw_requested,
             withdraw_requested_at: self.withdraw_requested_at,
             withdrawal,
-            next,
+            why: None,
+            next: None,
+            next_for_person: None,
             created_at: self.created_at,
             updated_at: self.updated_at,
             settled_at: self.settled_at,
@@ -53,7 +55,9 @@ impl RequestView {
             summary: Vec::new(),
             is_rollback: false,
             details,
-        }
+        };
+        answer.add_words();
+        answer
     }
 }
 

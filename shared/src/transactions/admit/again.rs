@@ -26,9 +26,11 @@ use crate::sql::sql;
 use crate::tx::{Begin, Guarded, Tx, TxResult, outcomes, refuse, rerun};
 
 const READ_REPLACED_REQUEST: &str = "/* send_again.read_replaced_request */ \
-    SELECT content.content, request.priority, request.approval_ref, request.reason, request.requester, request.clearance \
+    SELECT content.content, request.priority, request.approval_ref, request.reason, request.requester, request.clearance, \
+        promotion_part.part AS promotion \
     FROM operation request FORCE INDEX (PRIMARY) \
-    STRAIGHT_JOIN operation_content content FORCE INDEX (PRIMARY) ON content.operation_id = request.operation_id WHERE request.operation_id = ?";
+    STRAIGHT_JOIN operation_content content FORCE INDEX (PRIMARY) ON content.operation_id = request.operation_id \
+    LEFT JOIN promotion_part FORCE INDEX (PRIMARY) ON promotion_part.id = request.operation_id WHERE request.operation_id = ?";
 
 const END_RETURNS: &str = sql!(
     "/* send_again.end_returns */ UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS asked \
@@ -72,6 +74,7 @@ struct ReplacedRequest {
     reason: Option<String>,
     requester: Option<SubjectId>,
     clearance: Option<String>,
+    promotion: Option<String>,
 }
 
 /// A replaced request whose value will not return again.
@@ -117,7 +120,7 @@ impl<'m> Retired<'m> {
         match landed {
             // A request that is not CLOSED has become MERGED by a late merge of its own batch.
             Some(Mark { operation_id: operation, .. }) if replaced.status == Some(OperationStatus::Closed) => {
-                let message = format!("the newer request {operation} sets the same places");
+                let message = format!("the newer request {operation} sets the same keys");
                 Self { replaced, successor: Some(Successor { operation, message }) }
             }
             _ => Self::without_new_successor(replaced),
@@ -156,7 +159,7 @@ impl SendAgain {
 
         let members = [self.member(replaced, &stored)?];
         let mut state = read::stored_state(tx, &members, &AtomicBool::new(true)).await?;
-        state.marks.continue_from(Continued::Replaced { id: id.clone() });
+        state.marks.continue_from(&self.operation, Continued::Replaced { id: id.clone() });
         let members = completed(&members, &state)?;
         let mut decided = decide(&members, &mut state, Terms::STRICT_TARGETS)?;
         if decided.answers == [AdmitOutcome::Preempted] {
@@ -194,6 +197,7 @@ impl SendAgain {
             priority: stored.priority,
             sequence: replaced.own_sequence(),
             order,
+            promotion: stored.promotion.as_deref().map(serde_json::from_str).transpose()?,
             approval_ref: stored.approval_ref.clone(),
             reason: stored.reason.clone(),
             ..Request::found(replaced.subject_id.clone(), replaced.target_key.clone())

@@ -5,7 +5,7 @@
 
 pub(super) mod write;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::decide::admit::route::Sibling;
 use model::decide::values;
@@ -35,12 +35,13 @@ pub(super) struct Marks {
     index: MarkIndex,
     stored: usize,
     numbers: Numbers,
-    continued: Option<Continued>,
+    /// By the id of the member. Either all members continue something, or none does.
+    continued: BTreeMap<OperationId, Continued>,
     /// The requests that this transaction replaces, and whose values may return.
     returning: BTreeSet<OperationId>,
 }
 
-/// The proposal or the replaced request from which the only member comes. The member takes its age and its head.
+/// The proposal or the replaced request from which a member comes. The member takes its age and its head.
 #[derive(Debug)]
 pub(super) enum Continued {
     Proposal { id: OperationId, opened_at: Moment },
@@ -76,13 +77,13 @@ impl Marks {
     }
 
     /// Ends that proposal or replaced request in the marks that were read, because the member continues it.
-    pub fn continue_from(&mut self, continued: Continued) {
+    pub fn continue_from(&mut self, member: &OperationId, continued: Continued) {
         let (Continued::Proposal { id, .. } | Continued::Replaced { id }) = &continued;
         for mark in self.all.iter_mut().filter(|mark| mark.operation_id == *id) {
             mark.is_open_proposal = false;
             mark.may_return = false;
         }
-        self.continued = Some(continued);
+        self.continued.insert(member.clone(), continued);
     }
 
     /// A proposal stays in its partition if its folder moves. So the marks of proposals join the partition that has their files now.
@@ -156,7 +157,7 @@ impl Marks {
     /// the replaced request.
     fn take_age(&self, mark: &mut Mark) {
         let earlier = |id: &OperationId| self.all.iter().find(|earlier| earlier.operation_id == *id && earlier.path == mark.path);
-        let earlier = match &self.continued {
+        let earlier = match self.continued.get(&mark.operation_id) {
             None => None,
             Some(Continued::Proposal { id, opened_at }) => {
                 let earlier = earlier(id);
@@ -176,7 +177,7 @@ impl Marks {
     }
 
     fn is_sent_again(&self) -> bool {
-        matches!(self.continued, Some(Continued::Replaced { .. }))
+        matches!(self.continued.values().next(), Some(Continued::Replaced { .. }))
     }
 
     /// Refuses a change that cannot land. A replaced value is always admitted: its round judges it, so that its job learns the result.
@@ -200,7 +201,7 @@ impl Marks {
             return Err(AdmitOutcome::ProposalOpen { proposal: Some(ProposalId::from(&newer.by.operation_id)) });
         }
         let underway = Split::by_rulings(&own, self.indexed(), &[Ruling::Late, Ruling::Behind]);
-        let waits_in_turn = member.request.order.wait_in_turn || self.continued.is_some();
+        let waits_in_turn = member.request.order.wait_in_turn || !self.continued.is_empty();
         if underway.verdict() == Verdict::Late {
             return if waits_in_turn { Ok(()) } else { Err(late(&underway, LaterValues::Underway)) };
         }

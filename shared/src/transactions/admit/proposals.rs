@@ -9,7 +9,7 @@ mod stored;
 use model::ids::pair_key;
 use model::state::Action;
 
-pub use decide::{Decide, DecideOutcome};
+pub use decide::{Decide, DecideOutcome, DecideTogether};
 pub(crate) use end::Closing;
 pub use end::{EndOutcome, EndProposal};
 pub(crate) use stored::{Heading, proposal_heading_columns};

@@ -26,7 +26,8 @@ use crate::error::StoreError;
 use crate::packet::{Statement, insert};
 use crate::transactions::admit::proposals::{Closing, Heading, access_key};
 
-/// Most open proposals of one person. Other callers may ask for many persons, so `waiting_max` of the partition limits them.
+/// Most open proposals of one person. Other callers may ask for many persons, and a promotion may have many services. So `waiting_max`
+/// of the partition limits these.
 const OPEN_OF_PERSON_MAX: u64 = 100;
 
 const INSERT_NEW_PROPOSALS: &str = "/* admit.insert_new_proposals */ \
@@ -230,7 +231,7 @@ pub(super) fn open(
     let request = &one.member.request;
     let person = member.caller.as_ref().and_then(|caller| caller.person.as_ref());
     let waiting_max = state.partitions.get(&one.partition).map_or(0, |partition| partition.waiting_max);
-    let open_max = if person.is_some() { OPEN_OF_PERSON_MAX.min(waiting_max) } else { waiting_max };
+    let open_max = if person.is_some() && request.promotion.is_none() { OPEN_OF_PERSON_MAX.min(waiting_max) } else { waiting_max };
     let count = state.proposals.of_caller.entry(member.principal.clone()).or_default();
     if !member.is_operator && *count >= open_max {
         return Ok(AdmitOutcome::TooManyProposals { open_max });
@@ -265,6 +266,7 @@ pub(super) fn open(
     more["rule"] = json!(rule.name);
     more["hash"] = json!(content_hash);
     let mut records = vec![heading.audit(("propose", 1), &member.principal, request.reason.as_deref(), ProposalStatus::Open, more)];
+    records.extend(super::write::promotion_parts([member]));
     records.extend(heading.event(ProposalStatus::Open, json!({})));
     let keyed = Keyed {
         principal: member.principal.clone(),
@@ -306,7 +308,7 @@ fn content_of(one: &Admitted<'_>, rule: &Rule, state: &StoredState) -> Content {
     let mut asked = words::asked([&change], state.secrets(&one.partition));
     asked.extend(older_return(request, state));
     if request.order.hold {
-        asked.push("and a hold of these places, which stops other changes until it is released".to_owned());
+        asked.push("and a hold of these keys, which stops other changes until it is released".to_owned());
     }
     if request.order.overwrite {
         asked.push("also over a later commit of somebody else".to_owned());

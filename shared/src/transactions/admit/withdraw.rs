@@ -21,7 +21,7 @@ use crate::tx::{Guarded, Tx, TxResult, commit, outcomes, refuse, rerun};
 pub struct Withdraw {
     pub operation: OperationId,
     pub actor: Principal,
-    /// The final state of a waiting request: WITHDRAWN, or REJECTED if it expired while it waited.
+    /// The final state of a waiting request: WITHDRAWN, or REJECTED if Muster ends it.
     pub ending: WaitingEnd,
 }
 
@@ -30,6 +30,8 @@ pub enum WaitingEnd {
     Withdrawn,
     /// The request ends only if its `expires_at` has passed, by the database's clock.
     Expired,
+    /// It promotes a version that its source has rolled back.
+    SourceRolledBack,
 }
 
 outcomes! {
@@ -127,7 +129,7 @@ impl Guarded for Withdraw {
             (OperationStatus::Withdrawn, WaitingEnd::Withdrawn) | (OperationStatus::Rejected, WaitingEnd::Expired) if tx.is_resumed() => {
                 refuse(WithdrawOutcome::Withdrawn)
             }
-            (_, WaitingEnd::Expired) => refuse(WithdrawOutcome::Preempted),
+            (_, WaitingEnd::Expired | WaitingEnd::SourceRolledBack) => refuse(WithdrawOutcome::Preempted),
             (OperationStatus::InBatch | OperationStatus::Failed, _) if operation.is_noted => {
                 refuse(WithdrawOutcome::Noted { status: operation.status })
             }
@@ -154,6 +156,7 @@ impl Withdraw {
         let (to, code, action) = match self.ending {
             WaitingEnd::Withdrawn => (OperationStatus::Withdrawn, None, "withdraw"),
             WaitingEnd::Expired => (OperationStatus::Rejected, Some("expired"), "expire"),
+            WaitingEnd::SourceRolledBack => (OperationStatus::Rejected, Some(model::codes::SOURCE_ROLLED_BACK), "withdraw"),
         };
         let Some((row,)) = tx.first::<(u64,)>(READ_WAITING_ROW, (&self.operation,)).await? else {
             return rerun(WithdrawOutcome::Preempted);

@@ -22,9 +22,12 @@ const INSERT_PATHS: &str = "/* admit.insert_paths */ INSERT INTO request_path (o
 const INSERT_OPERATIONS: &str = sql!(
     "/* admit.insert_operations */ \
     INSERT INTO operation (operation_id, partition_key, subject_id, target_key, action, status, requested_by, approval_ref, priority, \
-        expires_at, created_at, updated_at, changes, sequence, requester, reason, clearance) \
-    VALUES (?, ?, ?, ?, ?, {OperationStatus::Waiting}, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)"
+        expires_at, created_at, updated_at, changes, sequence, requester, reason, clearance, is_offboard) \
+    VALUES (?, ?, ?, ?, ?, {OperationStatus::Waiting}, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)"
 );
+
+const INSERT_PROMOTION_PARTS: &str =
+    "/* admit.insert_promotion_parts */ INSERT INTO promotion_part (id, promotion_id, part) VALUES (?, ?, ?)";
 
 const INSERT_BINDING_HISTORY: &str = "/* admit.insert_binding_history */ \
     INSERT INTO binding_history (subject_id, target_key, operation_id, from_status, to_status, actor) VALUES (?, ?, ?, ?, ?, ?)";
@@ -78,7 +81,17 @@ pub(super) fn requests(admitted: &[Admitted<'_>], now: Moment) -> Result<Vec<Sta
         operations.push(operation_row(one, &one.created_at(now).to_sql())?);
     }
     let tables = [(INSERT_CONTENTS, contents), (INSERT_PATHS, paths), (INSERT_OPERATIONS, operations)];
-    Ok(tables.into_iter().flat_map(|(sql, rows)| insert(sql, rows)).collect())
+    let rows = tables.into_iter().flat_map(|(sql, rows)| insert(sql, rows));
+    Ok(rows.chain(promotion_parts(admitted.iter().map(|one| one.member))).collect())
+}
+
+/// The rows of those members that belong to a promotion.
+pub(super) fn promotion_parts<'m>(members: impl IntoIterator<Item = &'m super::Member>) -> Vec<Statement> {
+    let row = |member: &super::Member| {
+        let part = member.request.promotion.as_ref()?;
+        Some((&member.operation, part.promotion_id(&member.principal), json!(part).to_string()).into())
+    };
+    insert(INSERT_PROMOTION_PARTS, members.into_iter().filter_map(row))
 }
 
 /// The values of [`INSERT_OPERATIONS`], in the order of its columns.
@@ -102,6 +115,7 @@ fn operation_row(one @ Admitted { member, cleared, .. }: &Admitted<'_>, created_
         cleared.requester.clone().into(),
         request.reason.clone().into(),
         cleared.clearance.as_ref().map(serde_json::to_string).transpose()?.into(),
+        request.is_offboard.into(),
     ]))
 }
 

@@ -8,6 +8,7 @@ mod keys;
 mod missed_targets;
 mod requesters;
 mod revoke_keys;
+mod together;
 
 use model::ids::{OperationId, ProposalId};
 use model::request::Request;

@@ -429,6 +429,22 @@ async fn a_revoke_still_deletes_the_own_file_after_a_repetition_with_an_old_base
 }
 
 #[tokio::test]
+async fn the_advised_base_restores_an_own_file_that_a_person_has_edited() {
+    let journey = Journey::new().await;
+    let grant = whole_file(Some("reader"), None);
+    assert_eq!(answered(&journey, "first", grant.clone()).await, "MERGED");
+    set_by_hand(&journey, Some("edited")).await;
+
+    let refusal = answered(&journey, "again", grant).await;
+    assert!(refusal.starts_with("base_mismatch") && refusal.contains(&hex::encode(Sha256::digest("edited"))), "{refusal}");
+    assert_eq!(answered(&journey, "cured", whole_file(Some("reader"), Some("edited"))).await, "MERGED");
+    assert_eq!(journey.file_on_main(NOTES).as_deref(), Some("reader"));
+
+    assert_eq!(answered(&journey, "last", json!({ "action": "revoke" })).await, "MERGED");
+    assert_eq!(journey.file_on_main(NOTES), None);
+}
+
+#[tokio::test]
 async fn a_grant_that_has_changed_nothing_can_be_repeated() {
     const LIST: &str = "access/list.yaml";
     let journey = Journey::new().await;

@@ -9,7 +9,7 @@ use crate::{paths, portable};
 /// It undoes what the grant wrote, also outside the present layout. The round removes all entries that the layout finds.
 pub fn undoing(granted: &GrantChange, layout: &AccessLayout) -> Result<RevokeChange, Vec<String>> {
     if granted.is_empty() {
-        let problem = "the changes of the grant are not stored any more; send \"change\" with the changes that remove the access";
+        let problem = "the changes of the grant are not stored any more; send \"change\" (command line: --change) with the changes that remove the access";
         return Err(vec![problem.into()]);
     }
     undo(granted).map(|undone| removing(undone, layout))
@@ -25,19 +25,6 @@ pub fn base_on_own_files(writes: &mut Writes, granted: &GrantChange) {
     for file in writes.files.iter_mut().filter(|file| file.base.is_none() && file.content.is_some()) {
         let own = granted.writes.files.iter().find(|own| own.path == file.path).and_then(|own| own.content.as_deref());
         file.base = own.map(|content| Base::Written(blob_id(content)));
-    }
-}
-
-/// Chooses the bases of a grant that writes the same files as the one in force. The caller's bases may be those from before that grant.
-pub fn base_repetition(writes: &mut Writes, granted: &GrantChange) {
-    for (file, own) in writes.files.iter_mut().zip(&granted.writes.files) {
-        let own_blob = own.content.as_deref().map(blob_id);
-        match (&file.base, &own.base) {
-            // The caller's hash would turn a file of the access into one that no revoke deletes.
-            (Some(Base::Sha256(_)), Some(Base::Written(before))) if Some(before) != own_blob.as_ref() => file.base.clone_from(&own.base),
-            (Some(Base::Sha256(_) | Base::Absent), Some(Base::Sha256(_))) => {}
-            _ => file.base = None,
-        }
     }
 }
 

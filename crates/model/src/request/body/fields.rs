@@ -84,13 +84,21 @@ impl<'j, 'p> Fields<'j, 'p> {
     }
 
     pub fn list<T: Deserialize<'j>>(&mut self, name: &str) -> Option<Vec<T>> {
+        self.typed(name)
+    }
+
+    /// A problem names the part of the member that does not fit the type.
+    pub fn typed<T: Deserialize<'j>>(&mut self, name: &str) -> Option<T> {
         let text = self.given(name)?;
         let mut from = serde_json::Deserializer::from_str(text.get());
         let read = serde_path_to_error::deserialize(&mut from).map_err(|why| {
             // The line and column in this error count from the start of the member, so the problem names only the path.
             let way = why.path().to_string();
             let why = without_sent_text(&why.into_inner().to_string());
-            let field = format!("{}{name}{}", self.of, way.trim_matches('.'));
+            let field = match way.trim_matches('.') {
+                inner if inner.is_empty() || inner.starts_with('[') => format!("{}{name}{inner}", self.of),
+                inner => format!("{}{name}.{inner}", self.of),
+            };
             InputError::invalid(&field, format!("{field}: {}", why.split(" at line ").next().unwrap_or_default()))
         });
         keep(self.problems, read)

@@ -7,7 +7,6 @@ use model::ids::SubjectId;
 
 use crate::commands::access::headings::{Chosen, Column, is_same, plain};
 use crate::commands::access::sheet::{Line, NO_VALUE, Sheet, damage, notes, read_by};
-use crate::input::Text;
 use crate::typed::pair;
 
 /// The heading of a name consists of these words, as `GitHub login` does. `Manager email` does not.
@@ -34,10 +33,13 @@ pub fn chosen(text: &str) -> Result<Chosen, String> {
     }
 }
 
+pub fn sheet(text: &str, chosen: &[Chosen]) -> Result<Sheet, String> {
+    read_by(text, |cells| columns(cells, chosen), NO_HEADINGS)
+}
+
 /// The persons with several names, and notes on what was left out. The error is the first mistake in the file.
-pub fn rows(file: &Text, chosen: &[Chosen]) -> Result<(Vec<Row>, Vec<String>), String> {
-    let sheet = read_by(&file.text, |cells| columns(cells, chosen), NO_HEADINGS)?;
-    let mut notes = notes(&sheet, file.guessed);
+pub fn rows(sheet: &Sheet, chosen: &[Chosen]) -> Result<(Vec<Row>, Vec<String>), String> {
+    let mut notes = notes(sheet);
     // By the folded name: the position of its person in `rows`.
     let mut seen: BTreeMap<String, usize> = BTreeMap::new();
     let mut rows: Vec<Row> = Vec::new();
@@ -47,7 +49,7 @@ pub fn rows(file: &Text, chosen: &[Chosen]) -> Result<(Vec<Row>, Vec<String>), S
             notes.push(format!("Row {number} is ignored, because it has headings."));
             continue;
         }
-        let names = names_in(&sheet, line, chosen).map_err(|why| format!("row {number}: {why}"))?;
+        let names = names_in(sheet, line, chosen).map_err(|why| format!("row {number}: {why}"))?;
         let Some(first) = names.first().map(SubjectId::folded) else { continue };
         let own = seen.get(&first).copied().filter(|at| edits::folded(&rows[*at].names[0]) == first).unwrap_or(rows.len());
         if own == rows.len() {
@@ -135,7 +137,7 @@ mod tests {
 
     fn read(text: &str, options: &[&str]) -> Result<Vec<String>, String> {
         let options: Vec<Chosen> = options.iter().map(|one| chosen(one).expect("an option")).collect();
-        let (found, _) = rows(&Text { text: text.to_owned(), guessed: None }, &options)?;
+        let (found, _) = rows(&sheet(text, &options)?, &options)?;
         Ok(found.iter().map(|row| format!("{} {}", row.number, row.names.join(" "))).collect())
     }
 

@@ -1,7 +1,7 @@
 //! Checks a grant, and finds its change.
 
 use model::access_layout::AccessLayout;
-use model::decide::admit::wanted::{base_on_own_files, base_repetition};
+use model::decide::admit::wanted::base_on_own_files;
 use model::ids::Principal;
 use model::input_error::InputError;
 use model::request::{Change, Earlier, GrantChange, Request, can_expire, is_same, replace};
@@ -73,22 +73,15 @@ fn by_layout(routed: &Routed<'_, '_>, Partition { layout, .. }: &Partition) -> R
 }
 
 /// Turns the wanted grant into one that replaces the access in force.
-fn replacing(
-    routed: &Routed<'_, '_>,
-    access: &Access,
-    mut wanted: GrantChange,
-    partition: &Partition,
-) -> Result<GrantChange, AdmitOutcome> {
+fn replacing(routed: &Routed<'_, '_>, access: &Access, wanted: GrantChange, partition: &Partition) -> Result<GrantChange, AdmitOutcome> {
     let request = &routed.member.request;
     let as_listed = if wanted.listed.is_some() { partition.layout.as_listed(&access.granted, request) } else { None };
     let granted = as_listed.as_ref().unwrap_or(&access.granted);
     let has_same_end = access.expires_at == request.expires_at;
-    if is_same(granted, &wanted) && has_same_end {
-        if routed.member.caller.is_none() || is_seen_by_reader(&access.granted, request, &partition.layout) {
-            return Err(routed.held());
-        }
-        // Only a round can tell whether Git still has this grant.
-        base_repetition(&mut wanted.writes, granted);
+    let is_repeated = is_same(granted, &wanted) && has_same_end;
+    // Of any other repetition, only a round can tell whether Git still has this grant.
+    if is_repeated && (routed.member.caller.is_none() || is_seen_by_reader(&access.granted, request, &partition.layout)) {
+        return Err(routed.held());
     }
     if routed.member.caller.is_some() && loses_return(request, access) && has_same_role(request, access, partition) {
         return Err(refused(vec![EARLIER_END.into()]));

@@ -5,6 +5,7 @@
 //! the links and the other decisions are as read. Locks, in house order: the proposal, then those of an admission.
 
 mod read;
+mod together;
 
 use model::ids::{OperationId, Principal, ProposalId, SubjectId};
 use model::proposal::Ending;
@@ -14,13 +15,14 @@ use model::state::{OperationStatus, OwnerVerdict, ProposalStatus};
 use serde_json::json;
 
 use self::read::{Proposal, State};
+pub use self::together::DecideTogether;
 use super::Closing;
 use crate::error::StoreError;
 use crate::packet::{Statement, guarded};
 use crate::read::persons::{by_subjects_account, person_of, same_person};
 use crate::read::standing::{Party, expect_none_locked, is_any_locked};
 use crate::sql::{require, sql};
-use crate::transactions::admit::{Admission, Approved, EXPECT_READ_PARTITION, Member, Terms};
+use crate::transactions::admit::{Admission, Approved, EXPECT_READ_PARTITION, Member, NotAdmitted, Terms};
 use crate::tx::{Begin, Guarded, Tx, TxResult, outcomes, refuse};
 
 const TAKE_READ_PROPOSAL: &str = "/* decide.take_read_proposal */ \
@@ -100,8 +102,22 @@ outcomes! {
     }
 }
 
-/// An outcome, the writes of the proposal's row, and the writes after them.
-type Step = (DecideOutcome, Vec<Statement>, Vec<Statement>);
+/// A decision that the person may make.
+struct Checked<'s> {
+    decide: &'s Decide,
+    state: &'s State,
+    allowed: Allowed<'s>,
+    parties: Vec<Party>,
+    needed: u8,
+    /// Those whose approvals count, with this person.
+    approvers: Vec<String>,
+}
+
+/// The writes of one decision. Those of an admission belong between its two parts.
+struct Writes {
+    of_proposal: Vec<Statement>,
+    records_and_guards: Vec<Statement>,
+}
 
 /// The present rule of a proposal, and why it lets the person decide.
 struct Allowed<'s> {
@@ -119,51 +135,33 @@ impl Guarded for Decide {
     type Outcome = DecideOutcome;
 
     async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<DecideOutcome> {
-        let Some(state) = read::state(tx, self).await? else { return refuse(DecideOutcome::Unknown) };
-        let Allowed { rules, rule, name, group } = match self.check(&state, tx.is_resumed()) {
-            Ok(found) => found,
-            Err(refusal) => return refuse(refusal),
-        };
-        let parties = self.parties(&state);
-        if is_any_locked(tx, &parties).await? {
-            return refuse(DecideOutcome::LockedOut);
+        let (mut outcomes, rows) = together::prepare(tx, std::slice::from_ref(self)).await?;
+        let outcome = outcomes.pop().unwrap_or(DecideOutcome::Unknown);
+        if rows.is_empty() {
+            return refuse(outcome);
         }
-        let State { heading, proposal, persons, .. } = &state;
-        // A rule that now needs more approvals also applies to open proposals.
-        let needed = proposal.needed.max(rule.needed());
-        let approvers = state.approvers_with(rule, &name);
-        let given = u8::try_from(approvers.len()).unwrap_or(u8::MAX);
-        let (outcome, ending, rest) = match self.verdict {
-            OwnerVerdict::Deny => {
-                let closing = Closing { status: ProposalStatus::Denied, ..Closing::new(heading.clone(), &self.actor, Ending::Withdrawn) };
-                (DecideOutcome::Denied, closing.guarded().into(), closing.records())
-            }
-            OwnerVerdict::Approve if given < needed => (DecideOutcome::Counted { given, needed }, Vec::new(), Vec::new()),
-            OwnerVerdict::Approve => self.admit(tx, &state, rules, rule, approvers).await?,
-        };
-        let id = &self.proposal;
-        let owner = group.map_or_else(|| name.clone(), Group::key);
-        let decision = (name, member_of(&self.groups), self.verdict, &self.comment, &rules.commit_sha, &self.actor, &self.actor, id, owner);
-        let mut rows = Vec::from(guarded(TAKE_READ_PROPOSAL, (needed, id, proposal.version, &self.hash)));
-        rows.extend(guarded(INSERT_OWNERS_DECISION, decision));
-        rows.push((COUNT_OWNERS_APPROVALS, (&heading.partition_key, &rule.name, id, OwnerVerdict::Approve, id).into()));
-        rows.extend(ending);
-        let comment = Some(self.comment.as_str()).filter(|comment| !comment.is_empty());
-        let mut more = json!({ "person": self.person, "rule": rule.name, "commit": rules.commit_sha, "hash": self.hash });
-        if let Some(group) = group {
-            more["group"] = group.name().into();
-        }
-        rows.extend(rest);
-        rows.push(heading.audit((self.verdict.name(), proposal.version), &self.actor, comment, ProposalStatus::Open, more));
-        rows.push((EXPECT_READ_PARTITION, (&heading.partition_key, proposal.partition_version).into()));
-        rows.extend(expect_none_locked(&parties));
-        rows.push(state.names.expect_as_read(persons));
-        rows.push((EXPECT_READ_DECISIONS, (state.verdicts.len() + 1, id).into()));
         tx.end(rows).await?.commit_or_rerun(outcome, DecideOutcome::Preempted)
     }
 }
 
 impl Decide {
+    async fn checked<'s>(&'s self, tx: &mut Tx<'_>, state: Option<&'s State>) -> Result<Result<Checked<'s>, DecideOutcome>, StoreError> {
+        let Some(state) = state else { return Ok(Err(DecideOutcome::Unknown)) };
+        let allowed = match self.check(state, tx.is_resumed()) {
+            Ok(allowed) => allowed,
+            Err(refusal) => return Ok(Err(refusal)),
+        };
+        let parties = self.parties(state);
+        if is_any_locked(tx, &parties).await? {
+            return Ok(Err(DecideOutcome::LockedOut));
+        }
+
+        // A rule that now needs more approvals also applies to open proposals.
+        let needed = state.proposal.needed.max(allowed.rule.needed());
+        let approvers = state.approvers_with(allowed.rule, &allowed.name);
+        Ok(Ok(Checked { decide: self, state, allowed, parties, needed, approvers }))
+    }
+
     /// The parties whose lock-outs refuse this decision.
     fn parties(&self, State { heading, proposal, content, .. }: &State) -> Vec<Party> {
         let mut parties = Party::of_caller(&self.actor, Some(&self.person));
@@ -230,58 +228,97 @@ impl Decide {
             _ => DecideOutcome::Counted { given: proposal.given, needed: proposal.needed },
         }
     }
+}
 
-    /// The last approval: the request must still meet its rule, and passes the same admission as any other.
-    async fn admit(
-        &self,
-        tx: &mut Tx<'_>,
-        state: &State,
-        rules: &RuleSet,
-        rule: &Rule,
-        approvers: Vec<String>,
-    ) -> Result<Step, StoreError> {
-        let State { heading, proposal, content, now, persons, .. } = state;
-        let refused = |ending: Ending, message: String| {
-            let closing = Closing { message: Some(message.clone()), ..Closing::new(heading.clone(), &self.actor, ending) };
-            let outcome = DecideOutcome::Refused { code: closing.code.unwrap_or_default().to_owned(), message };
-            (outcome, closing.guarded().into(), closing.records())
-        };
+impl<'s> Checked<'s> {
+    fn is_last_approval(&self) -> bool {
+        self.decide.verdict == OwnerVerdict::Approve && self.approvers.len() >= usize::from(self.needed)
+    }
+
+    /// After the last approval, the request must still meet its rule. It then passes the same admission as any other.
+    fn approved(&self) -> Result<Approved<'s>, NotAdmitted> {
+        let State { heading, proposal, content, now, persons, .. } = self.state;
+        let Allowed { rules, rule, .. } = self.allowed;
         if let Some(mismatch) = rule.mismatch(proposal.requester.as_ref(), &JudgedRequest { request: &content.request, now: *now, persons })
         {
-            return Ok(refused(Ending::RuleChanged, format!("the rule {} now {mismatch}", rule.name)));
+            return Err((Ending::RuleChanged, format!("the rule {} now {mismatch}", rule.name)));
         }
         if !rule.knows_sender(&heading.principal, proposal.requester.as_ref(), content.is_operator) {
             let message = format!(
                 "{} is no person, and the rule {} does not name it, so an approver may have asked; sign in, and ask again",
                 heading.principal, rule.name
             );
-            return Ok(refused(Ending::RuleChanged, message));
+            return Err((Ending::RuleChanged, message));
         }
-        let approved = Approved {
+        Ok(Approved {
             member: Member {
                 principal: heading.principal.clone(),
                 key: proposal.request_key.clone(),
-                operation: self.operation.clone(),
+                operation: self.decide.operation.clone(),
                 request: content.request.clone(),
                 is_operator: content.is_operator,
                 caller: None,
                 read_version: None,
                 forbidden_file: None,
             },
-            proposal: &self.proposal,
+            proposal: &self.decide.proposal,
             opened_at: proposal.created_at,
             partition: &heading.partition_key,
             follows: content.follows.as_ref(),
             requester: proposal.requester.clone(),
-            clearance: rule.clearance(&rules.commit_sha, approvers),
-        };
-        Ok(match approved.rows(tx, self.terms).await? {
-            Ok((admission, rows)) => {
-                let approve = guarded(APPROVE_COUNTED_PROPOSAL, (ProposalStatus::Approved, &self.operation, &self.proposal));
-                let event = heading.event(ProposalStatus::Approved, json!({ "operation_id": self.operation }));
-                (DecideOutcome::Approved(admission), approve.into(), [rows, event].concat())
-            }
-            Err((ending, message)) => refused(ending, message),
+            clearance: rule.clearance(&rules.commit_sha, self.approvers.clone()),
         })
+    }
+
+    /// `admission` is `None` unless this is the last approval.
+    fn decided(&self, admission: Option<Result<Admission, NotAdmitted>>) -> (DecideOutcome, Writes) {
+        let Decide { proposal: id, actor, operation, verdict, .. } = self.decide;
+        let heading = &self.state.heading;
+        match admission {
+            None if *verdict == OwnerVerdict::Deny => {
+                let closing = Closing { status: ProposalStatus::Denied, ..Closing::new(heading.clone(), actor, Ending::Withdrawn) };
+                (DecideOutcome::Denied, self.writes(closing.guarded().into(), closing.records()))
+            }
+            None => {
+                let given = u8::try_from(self.approvers.len()).unwrap_or(u8::MAX);
+                (DecideOutcome::Counted { given, needed: self.needed }, self.writes(Vec::new(), Vec::new()))
+            }
+            Some(Ok(admission)) => {
+                let approve = guarded(APPROVE_COUNTED_PROPOSAL, (ProposalStatus::Approved, operation, id));
+                let event = heading.event(ProposalStatus::Approved, json!({ "operation_id": operation }));
+                (DecideOutcome::Approved(admission), self.writes(approve.into(), event))
+            }
+            Some(Err((ending, message))) => {
+                let closing = Closing { message: Some(message.clone()), ..Closing::new(heading.clone(), actor, ending) };
+                let outcome = DecideOutcome::Refused { code: closing.code.unwrap_or_default().to_owned(), message };
+                (outcome, self.writes(closing.guarded().into(), closing.records()))
+            }
+        }
+    }
+
+    fn writes(&self, ending: Vec<Statement>, records: Vec<Statement>) -> Writes {
+        let Decide { proposal: id, actor, person, groups, verdict, hash, comment, .. } = self.decide;
+        let State { heading, proposal, persons, names, verdicts, .. } = self.state;
+        let Allowed { rules, rule, name, group } = &self.allowed;
+
+        let owner = group.map_or_else(|| name.clone(), Group::key);
+        let decision = (name, member_of(groups), *verdict, comment, &rules.commit_sha, actor, actor, id, owner);
+        let mut of_proposal = Vec::from(guarded(TAKE_READ_PROPOSAL, (self.needed, id, proposal.version, hash)));
+        of_proposal.extend(guarded(INSERT_OWNERS_DECISION, decision));
+        of_proposal.push((COUNT_OWNERS_APPROVALS, (&heading.partition_key, &rule.name, id, OwnerVerdict::Approve, id).into()));
+        of_proposal.extend(ending);
+
+        let comment = Some(comment.as_str()).filter(|comment| !comment.is_empty());
+        let mut more = json!({ "person": person, "rule": rule.name, "commit": rules.commit_sha, "hash": hash });
+        if let Some(group) = group {
+            more["group"] = group.name().into();
+        }
+        let mut rows = records;
+        rows.push(heading.audit((verdict.name(), proposal.version), actor, comment, ProposalStatus::Open, more));
+        rows.push((EXPECT_READ_PARTITION, (&heading.partition_key, proposal.partition_version).into()));
+        rows.extend(expect_none_locked(&self.parties));
+        rows.push(names.expect_as_read(persons));
+        rows.push((EXPECT_READ_DECISIONS, (verdicts.len() + 1, id).into()));
+        Writes { of_proposal, records_and_guards: rows }
     }
 }

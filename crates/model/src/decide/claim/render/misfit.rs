@@ -91,13 +91,17 @@ fn misplaced(file: &FileChange, found: Option<&BaseFile>) -> Option<Misfit> {
             };
             mismatch(format!("{path:?} has a different content than its base says: {} instead of {expected}{cause}", hash(found)))
         }
-        (Some(Base::Written(expected)), Some(found)) if found.blob_id == *expected || is_written(file, found) => None,
+        (Some(Base::Written(expected)), Some(found)) if has_id(found, expected) || is_written(file, found) => None,
         (Some(Base::Written(_)), Some(found)) => mismatch(format!(
-            "{path:?} has changed since the grant; send \"change\" with edits that remove the access, or with the whole new file \
+            "{path:?} has changed since the grant; send \"change\" (command line: --change) with edits that remove the access, or with the whole new file \
              (\"content\", or \"delete\": true) and \"base\": \"{}\"",
             hash(found)
         )),
     }
+}
+
+fn has_id(file: &BaseFile, id: &str) -> bool {
+    file.blob_id == id || file.sha256.as_deref() == Some(id)
 }
 
 /// Files with a content that differs from a member's `base`. Their text shows whether only the line endings differ.

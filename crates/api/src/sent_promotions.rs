@@ -1,0 +1,71 @@
+//! The answer of the routes below `/promotions`.
+
+use model::state::OperationStatus;
+use serde::{Deserialize, Serialize};
+
+use super::deploys::ChangedValue;
+
+/// The promotion that a request or a proposal belongs to.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PartOf {
+    pub id: String,
+    pub service: String,
+    pub from: String,
+    pub to: String,
+}
+
+/// A promotion that was sent, as one caller sees it.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct SentPromotion {
+    pub promotion_id: String,
+    pub from: String,
+    pub to: String,
+    /// The person who sent it, or else its caller.
+    pub requester: String,
+    pub created_at: String,
+    /// Of the services that this caller may decide now. A decision names it. `None`: there is no such service.
+    pub hash: Option<String>,
+    /// By name.
+    pub services: Vec<SentService>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct SentService {
+    pub service: String,
+    /// That of its request, or else of its proposal.
+    pub status: String,
+    /// Why it has ended without a merge.
+    pub why: Option<String>,
+    /// It waits for an approval or for its merge.
+    pub is_underway: bool,
+    pub proposal_id: Option<String>,
+    pub operation_id: Option<String>,
+    pub reason: Option<String>,
+    pub values: Vec<ChangedValue>,
+    /// Only of an open proposal whose `values` do not show all that it changes.
+    pub changes: Vec<String>,
+    /// Only of an open proposal.
+    pub approvals: Option<Approvals>,
+    pub may_decide: bool,
+    pub may_withdraw: bool,
+    /// The later requests that hold one of its keys.
+    pub holds: Vec<String>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Approvals {
+    pub given: u8,
+    pub needed: u8,
+    pub approvers: Vec<String>,
+}
+
+impl SentService {
+    /// The id of its request, or else of its proposal.
+    pub fn id(&self) -> &str {
+        self.operation_id.as_deref().or(self.proposal_id.as_deref()).unwrap_or_default()
+    }
+
+    pub fn is_merged(&self) -> bool {
+        self.status == OperationStatus::Merged.name()
+    }
+}

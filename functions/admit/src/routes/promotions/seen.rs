@@ -1,0 +1,171 @@
+//! A promotion as one caller sees it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use adapters::problem::Problem;
+use api::proposals::{Decision, ProposalAnswer};
+use api::requests::RequestAnswer;
+use api::sent_promotions::{Approvals, PartOf, SentPromotion, SentService};
+use model::decide::values::order::Mark;
+use model::ids::{OperationId, PartitionKey, ProposalId, TargetKey};
+use model::request::canonical;
+use model::state::{OperationStatus, OwnerVerdict, ProposalStatus};
+use serde_json::json;
+use shared::read::admit::{proposal_view, requests as stored_requests};
+use shared::read::marks;
+use shared::read::values::promotions::{self, StoredPart};
+use shared::read::values::{self, LISTED_MAX};
+use shared::{Store, StoreError};
+
+use crate::AdmitState;
+use crate::caller::sight::{About, Act, Sight};
+use crate::routes::access::proposals;
+use crate::routes::follow::requests;
+use crate::web::problems;
+
+pub(super) struct Seen {
+    pub answer: SentPromotion,
+    /// The proposals that the caller may decide now, with their hashes.
+    pub to_decide: BTreeMap<String, String>,
+}
+
+/// A promotion of which the caller sees no service is answered as not found.
+pub(super) async fn seen(state: &AdmitState, sight: &Sight<'_>, id: &str) -> Result<Seen, Problem> {
+    let missing = || problems::not_found(&format!("promotion {:?}", id.chars().take(80).collect::<String>()));
+    let parts = promotions::of_promotion(&state.store, &id.to_lowercase()).await.map_err(problems::store)?;
+    let requests = seen_requests(&state.store, sight, &parts).await.map_err(problems::store)?;
+    let mut proposals = seen_proposals(state, sight, &parts).await?;
+
+    // A request stands for its proposal, and a value that was sent again for the replaced request.
+    let shown: BTreeSet<&String> = requests.iter().map(|request| &request.operation_id).collect();
+    let is_continued = |by: &Option<String>| by.as_ref().is_some_and(|id| shown.contains(id));
+    let created_at = proposals.iter().map(|one| &one.created_at).chain(requests.iter().map(|one| &one.created_at)).min().cloned();
+    proposals.retain(|proposal| !is_continued(&proposal.operation_id));
+    let requests: Vec<&RequestAnswer> = requests.iter().filter(|request| !is_continued(&request.superseded_by)).collect();
+
+    let mut sent: Vec<(&PartOf, &String)> = Vec::new();
+    for one in &requests {
+        sent.extend(one.promotion.as_ref().zip(one.origin.requester.as_ref().or(Some(&one.requested_by))));
+    }
+    for one in &proposals {
+        sent.extend(one.promotion.as_ref().zip(one.requester.as_ref().or(Some(&one.requested_by))));
+    }
+    let &(first, requester) = sent.first().ok_or_else(missing)?;
+    if sent.iter().any(|(part, _)| part.id != first.id) {
+        return Err(problems::too_many_ids());
+    }
+
+    let holds = marks::holds(&state.store).await.map_err(problems::store)?;
+    let mut services: Vec<SentService> = proposals.iter().map(of_proposal).collect();
+    for request in &requests {
+        let holds = later_holds(&state.store, sight, request, &holds).await.map_err(problems::store)?;
+        services.push(SentService { holds, ..of_request(request) });
+    }
+    services.sort_by(|a, b| (&a.service, a.id()).cmp(&(&b.service, b.id())));
+
+    let to_decide: BTreeMap<String, String> =
+        proposals.iter().filter(|one| one.may_decide).map(|one| (one.proposal_id.clone(), one.hash.clone())).collect();
+    let answer = SentPromotion {
+        promotion_id: first.id.clone(),
+        from: first.from.clone(),
+        to: first.to.clone(),
+        requester: requester.clone(),
+        created_at: created_at.unwrap_or_default(),
+        hash: (!to_decide.is_empty()).then(|| hex::encode(canonical::hash(&json!(to_decide)))),
+        services,
+    };
+    Ok(Seen { answer, to_decide })
+}
+
+/// A merged request is in the history of its files. So each caller who may read that history sees it here, and can roll it back.
+async fn seen_requests(store: &Store, sight: &Sight<'_>, parts: &[StoredPart]) -> Result<Vec<RequestAnswer>, StoreError> {
+    let ids: Vec<OperationId> = parts.iter().filter(|stored| stored.status.is_some()).map(|stored| stored.id.clone()).collect();
+    if ids.is_empty() {
+        return Ok(Vec::new());
+    }
+    let views = stored_requests::with_ids(store, &ids).await?;
+    let own: BTreeSet<String> = views.iter().filter(|view| sight.sees(&view.about())).map(|view| view.operation_id.to_string()).collect();
+
+    let mut requests = requests::listed(store, sight, views).await?;
+    requests.retain(|request| own.contains(&request.operation_id) || is_in_readable_history(sight, request));
+    Ok(requests)
+}
+
+fn is_in_readable_history(sight: &Sight<'_>, request: &RequestAnswer) -> bool {
+    let (Ok(partition), Ok(target)) = (PartitionKey::parse(request.partition.as_str()), TargetKey::parse(request.target_key.as_str()))
+    else {
+        return false;
+    };
+    let has_merged_values = request.status == OperationStatus::Merged && !request.values.is_empty();
+    has_merged_values && request.values.iter().all(|value| sight.reads_values(&partition, &target, &value.path))
+}
+
+async fn seen_proposals(state: &AdmitState, sight: &Sight<'_>, parts: &[StoredPart]) -> Result<Vec<ProposalAnswer>, Problem> {
+    let ids: Vec<ProposalId> = parts.iter().filter(|stored| stored.status.is_none()).map(|stored| ProposalId::from(&stored.id)).collect();
+    if ids.is_empty() {
+        return Ok(Vec::new());
+    }
+    let mut views = proposal_view::read(&state.store, &Vec::from_iter(&ids)).await.map_err(problems::store)?;
+    views.retain(|view| sight.sees(&view.row.about()));
+    proposals::with_values(state, sight, views).await
+}
+
+/// The requests that have begun to hold a key of this one after its merge.
+async fn later_holds(store: &Store, sight: &Sight<'_>, request: &RequestAnswer, all: &[Mark]) -> Result<Vec<String>, StoreError> {
+    let is_in_file = |hold: &&Mark| request.values.iter().any(|value| value.path == hold.path);
+    let mut holds: Vec<&Mark> = all.iter().filter(is_in_file).filter(|hold| sight.may(Act::ReadHold, &About::hold(hold))).collect();
+    if holds.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    let merged = values::of_merged(store, &OperationId::parse(request.operation_id.as_str())?).await?;
+    holds.retain(|hold| {
+        merged
+            .iter()
+            .any(|value| value.partition_key == hold.partition_key && value.merged_at < hold.created_at && hold.touches_value(value))
+    });
+    let ids: BTreeSet<String> = holds.iter().map(|hold| hold.operation_id.to_string()).collect();
+    Ok(ids.into_iter().collect())
+}
+
+fn name(part: Option<&PartOf>) -> String {
+    part.map(|part| part.service.clone()).unwrap_or_default()
+}
+
+fn of_request(request: &RequestAnswer) -> SentService {
+    SentService {
+        service: name(request.promotion.as_ref()),
+        status: request.status.to_string(),
+        why: if request.has_ended() && request.status != OperationStatus::Merged { request.why.clone() } else { None },
+        is_underway: !request.has_ended(),
+        proposal_id: request.origin.proposal_id.clone(),
+        operation_id: Some(request.operation_id.clone()),
+        reason: request.origin.reason.clone(),
+        values: request.values.clone(),
+        may_withdraw: request.may_withdraw,
+        ..SentService::default()
+    }
+}
+
+fn of_proposal(proposal: &ProposalAnswer) -> SentService {
+    let is_open = proposal.status == ProposalStatus::Open;
+    let denial = proposal.decisions.iter().find(|one| one.verdict == OwnerVerdict::Deny);
+    let denied =
+        |one: &Decision| format!("{} has denied it: {}", one.person, if one.comment.is_empty() { "no comment" } else { &one.comment });
+    let has_all_values = (1..LISTED_MAX).contains(&proposal.values.len()) && proposal.values.iter().all(|value| value.new.is_some());
+    SentService {
+        service: name(proposal.promotion.as_ref()),
+        status: proposal.status.to_string(),
+        why: denial.map(denied).or_else(|| proposal.why.clone()),
+        is_underway: is_open,
+        proposal_id: Some(proposal.proposal_id.clone()),
+        operation_id: proposal.operation_id.clone(),
+        reason: proposal.reason.clone(),
+        values: proposal.values.clone(),
+        changes: if is_open && !has_all_values { proposal.changes.clone() } else { Vec::new() },
+        approvals: is_open.then(|| Approvals { given: proposal.given, needed: proposal.needed, approvers: proposal.approvers.clone() }),
+        may_decide: proposal.may_decide,
+        may_withdraw: proposal.may_withdraw,
+        holds: Vec::new(),
+    }
+}

@@ -1,0 +1,111 @@
+//! A promotion rests on its source: it ends if its version is rolled back there.
+
+use super::{Shop, path};
+
+const ENDED: &str = "rolled back in";
+
+/// Staging has gone from v1 to v2, and production has v1.
+async fn with_v2_in_staging() -> Shop {
+    let shop = Shop::new(&[("staging/cart", "imageTag: v1\n"), ("prod/cart", "imageTag: v1\n")]).await;
+    deploy(&shop, "v2").await;
+    shop
+}
+
+async fn deploy(shop: &Shop, version: &str) {
+    shop.expect("olga", &format!("set {} imageTag={version} --wait", path("staging/cart")), 0, "").await;
+}
+
+async fn roll_back(shop: &Shop, options: &str) {
+    shop.expect("olga", &format!("rollback cart --env staging --yes {options}"), 0, "").await;
+}
+
+#[tokio::test]
+async fn a_rollback_in_the_source_ends_a_proposal() {
+    let shop = with_v2_in_staging().await;
+    let id = shop.promotion("ann", "cart").await;
+
+    roll_back(&shop, "--wait").await;
+
+    shop.expect("ann", &format!("watch {id}"), 1, ENDED).await;
+    shop.expect("bob", &format!("approve {id} --yes"), 1, ENDED).await;
+    assert_eq!(shop.text("prod/cart"), "imageTag: v1");
+}
+
+#[tokio::test]
+async fn a_revert_by_hand_in_the_source_ends_an_approved_promotion() {
+    let shop = with_v2_in_staging().await;
+    let id = shop.promotion("ann", "cart").await;
+    shop.expect("olga", "pause -m wait", 0, "").await;
+    shop.expect("bob", &format!("approve {id} --yes"), 0, "WAITING").await;
+
+    shop.push("staging/cart", "imageTag: v1\n").await;
+    shop.expect("olga", "resume -m go", 0, "").await;
+
+    shop.expect("ann", &format!("watch {id}"), 1, ENDED).await;
+    assert_eq!(shop.text("prod/cart"), "imageTag: v1");
+}
+
+#[tokio::test]
+async fn a_rollback_that_has_not_merged_ends_a_waiting_promotion() {
+    let shop = with_v2_in_staging().await;
+    shop.expect("olga", "pause -m wait", 0, "").await;
+    let id = shop.promotion("olga", "cart").await;
+
+    roll_back(&shop, "-m bad").await;
+    shop.expect("olga", "resume -m go", 0, "").await;
+
+    shop.expect("olga", &format!("watch {id}"), 1, ENDED).await;
+    assert_eq!(shop.text("prod/cart"), "imageTag: v1");
+}
+
+#[tokio::test]
+async fn a_replaced_promotion_does_not_return_after_a_rollback_in_the_source() {
+    let shop = with_v2_in_staging().await;
+    shop.expect("olga", "pause -m wait", 0, "").await;
+    let id = shop.promotion("olga", "cart").await;
+    let newer = shop.send("olga", &format!("set {} imageTag=v9", path("prod/cart"))).await;
+
+    roll_back(&shop, "-m bad").await;
+    shop.expect("olga", &format!("withdraw {newer}"), 0, "").await;
+    shop.expect("olga", "resume -m go", 0, "").await;
+
+    let ended = shop.run("olga", &format!("watch {id}")).await;
+    assert_ne!(ended.code, Some(0), "{ended:?}");
+    assert_eq!(shop.text("prod/cart"), "imageTag: v1");
+}
+
+#[tokio::test]
+async fn a_rollback_past_the_promoted_version_ends_the_promotion() {
+    let shop = with_v2_in_staging().await;
+    let id = shop.promotion("ann", "cart").await;
+
+    deploy(&shop, "v3").await;
+    roll_back(&shop, "--to v1 --wait").await;
+
+    shop.expect("ann", &format!("watch {id}"), 1, ENDED).await;
+}
+
+#[tokio::test]
+async fn newer_versions_in_the_source_and_their_rollback_end_no_promotion() {
+    let shop = with_v2_in_staging().await;
+    let id = shop.promotion("ann", "cart").await;
+
+    deploy(&shop, "v3").await;
+    deploy(&shop, "v4").await;
+    roll_back(&shop, "--wait").await;
+
+    shop.expect("bob", &format!("approve {id} --yes"), 0, "").await;
+    shop.expect("ann", &format!("watch {id}"), 0, "MERGED").await;
+    assert_eq!(shop.text("prod/cart"), "imageTag: v2");
+}
+
+#[tokio::test]
+async fn the_version_that_a_rollback_has_restored_can_be_promoted() {
+    let shop = with_v2_in_staging().await;
+    deploy(&shop, "v3").await;
+    roll_back(&shop, "--wait").await;
+
+    shop.promote("olga", "cart --yes --wait", 0, "Promoted 1 service").await;
+
+    assert_eq!(shop.text("prod/cart"), "imageTag: v2");
+}
