@@ -36,9 +36,10 @@ histories: ## Let a random team use the real program, and judge it by the manual
 
 # SEEDS=7 plays one story, and SEEDS=0..300 plays 300. ARGS=--verbose also prints the stories that pass.
 SEEDS ?= 0..20
-helm-judge: ## Play random stories of promotions and rollbacks, and let real Helm judge each step; a minute or two
+helm-judge: ## Play random stories of promotions and rollbacks, and let real Helm and Kustomize judge each step; a minute or two
 	@cargo build --quiet --workspace --bin muster --bin local
-	@helm=$$($(MUSTER) helm) && $(PYTHON) helm_judge --muster "$${CARGO_TARGET_DIR:-target}/debug/muster" --helm "$$helm" --seeds $(SEEDS) $(ARGS)
+	@helm=$$($(MUSTER) helm) && kustomize=$$($(MUSTER) kustomize) && \
+		$(PYTHON) helm_judge --muster "$${CARGO_TARGET_DIR:-target}/debug/muster" --helm "$$helm" --kustomize "$$kustomize" --seeds $(SEEDS) $(ARGS)
 
 # CELLS='held aftermerge' plays only the cells whose names have these words.
 renames: ## Rename files in each state of an access or a key, and compare with the same stories without a rename; some minutes

@@ -36,6 +36,7 @@ usage: cargo run -q -p local -- COMMAND
   functions                          build the functions as the local cloud takes them, print their folder
   actionlint                         fetch the linter of the workflows, print its path
   helm                               fetch Helm, print its path
+  kustomize                          fetch Kustomize, print its path
   glab                               fetch GitLab's own command line, print its path";
 
 #[tokio::main]
@@ -83,6 +84,10 @@ async fn run() -> Result<ExitCode> {
         }
         ["helm"] => {
             println!("{}", local::tools::helm()?.display());
+            Ok(ExitCode::SUCCESS)
+        }
+        ["kustomize"] => {
+            println!("{}", local::tools::kustomize()?.display());
             Ok(ExitCode::SUCCESS)
         }
         ["glab"] => {

@@ -96,8 +96,16 @@ pub fn actionlint() -> Result<PathBuf> {
 /// # Errors
 /// If one cannot be fetched.
 pub fn renderers() -> Result<[PathBuf; 2]> {
-    let kustomize = conda::Package { name: "Kustomize", spec: "kustomize=5", program: "kustomize" };
-    Ok([environment::program(kustomize.program).map_or_else(|| conda::install(&kustomize), Ok)?, helm()?])
+    Ok([kustomize()?, helm()?])
+}
+
+/// The machine's `kustomize`, or that of conda-forge.
+///
+/// # Errors
+/// If it cannot be fetched.
+pub fn kustomize() -> Result<PathBuf> {
+    let package = conda::Package { name: "Kustomize", spec: "kustomize=5", program: "kustomize" };
+    environment::program(package.program).map_or_else(|| conda::install(&package), Ok)
 }
 
 /// The machine's `helm`, or that of conda-forge.

@@ -2,18 +2,21 @@
 
 import argparse
 import collections
+import concurrent.futures
 import pathlib
 import sys
 import tempfile
 import time
 
-from helm_judge import turns
 from helm_judge.demo import paused_demo
-from helm_judge.helm import Helm
+from helm_judge.render import Renderer, Tools
 from helm_judge.story import Story
+from helm_judge.turns import Table
 
 # More services would make each plan slower, and fewer would need more starts of MySQL.
-STORIES_OF_A_DEMO = 25
+STORIES_OF_A_DEMO = 50
+# One demo often waits, for its start or for a merge.
+DEMOS_SIDE_BY_SIDE = 2
 
 
 def seeds(text: str) -> range:
@@ -22,6 +25,12 @@ def seeds(text: str) -> range:
     if not chosen:
         raise ValueError(text)
     return chosen
+
+
+def play(stories: list[Story], program: pathlib.Path, tools: Tools) -> list[Story]:
+    with tempfile.TemporaryDirectory() as folder, paused_demo(program, pathlib.Path(folder)) as demo:
+        Table(stories, demo, Renderer(tools)).play()
+    return stories
 
 
 def summarize(stories: list[Story], seconds: float) -> None:
@@ -42,20 +51,21 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="helm_judge", description=__doc__)
     parser.add_argument("--muster", type=pathlib.Path, required=True, help="the program to judge")
     parser.add_argument("--helm", default="helm", help="the program of Helm")
+    parser.add_argument("--kustomize", default="kustomize", help="the program of Kustomize")
     parser.add_argument("--seeds", type=seeds, default="0..20", help="one seed, or FIRST..END without END (default: 0..20)")
-    parser.add_argument("--listen", default="127.0.0.1:0", help="the address of the demo (default: a free port)")
     parser.add_argument("--verbose", action="store_true", help="also print the stories that pass")
     options = parser.parse_args()
 
     started = time.monotonic()
-    stories = [Story(seed) for seed in options.seeds]
-    for first in range(0, len(stories), STORIES_OF_A_DEMO):
-        together = stories[first : first + STORIES_OF_A_DEMO]
-        with tempfile.TemporaryDirectory() as name, paused_demo(options.muster.resolve(), pathlib.Path(name), options.listen) as demo:
-            turns.play(together, demo, Helm(options.helm, pathlib.Path(name) / "chart"))
-        for story in together:
-            if story.faults or options.verbose:
-                print(story.report(), flush=True)
+    tools = Tools(options.helm, options.kustomize)
+    created_chart = tools.create_chart()
+    stories = [Story(seed, created_chart) for seed in options.seeds]
+    groups = [stories[first : first + STORIES_OF_A_DEMO] for first in range(0, len(stories), STORIES_OF_A_DEMO)]
+    with concurrent.futures.ThreadPoolExecutor(DEMOS_SIDE_BY_SIDE) as pool:
+        for played in pool.map(lambda group: play(group, options.muster.resolve(), tools), groups):
+            for story in played:
+                if story.faults or options.verbose:
+                    print(story.report(), flush=True)
 
     summarize(stories, time.monotonic() - started)
     return int(any(story.faults for story in stories))

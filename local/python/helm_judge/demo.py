@@ -12,9 +12,25 @@ import urllib.request
 from collections.abc import Callable, Iterator
 from typing import Any
 
+from helm_judge.service import PARTITIONS
+
 # Only a defect reaches this limit.
 LIMIT_S = 600
+LOOK_EVERY_S = 0.04
 REASON = ("--reason", "a story")
+# The persons of the samples. A name is also a token.
+OPERATOR = "olga@example.com"
+PROPOSER = "ann@example.com"
+APPROVER = "bob@example.com"
+FOLDERS = json.dumps([f"{partition}/" for partition in PARTITIONS])
+RULES = f"""\
+rules:
+  - {{name: on-call, paths: {FOLDERS}, callers: [operators], hold: true}}
+  - {{name: proposed, paths: {FOLDERS}, callers: ["person:{PROPOSER}"], approvers: [{APPROVER}]}}
+"""
+# Stories share their batches. So the failed pipelines of several must not look like an outage.
+SETTINGS = {"convictions": 1000, "content_attempts": 50, "job_retries": 0, "gather_ms": 0}
+DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 @dataclasses.dataclass(frozen=True)
@@ -35,7 +51,13 @@ def wait_for(what: str, is_there: Callable[[], bool]) -> None:
     while not is_there():
         if time.monotonic() > until:
             raise TimeoutError(f"waited {LIMIT_S} s for {what}")
-        time.sleep(0.2)
+        time.sleep(LOOK_EVERY_S)
+
+
+def call(url: str, body: Any = None, method: str | None = None) -> Any:
+    data = None if body is None else json.dumps(body).encode()
+    with DIRECT.open(urllib.request.Request(url, data, {"Content-Type": "application/json"}, method=method), timeout=LIMIT_S) as answer:
+        return json.load(answer)
 
 
 class Demo:
@@ -43,13 +65,18 @@ class Demo:
         self.program = program
         self.folder = folder
         self.url = url
+        self.repository = repository
         self.checkout = folder / "checkout"
         self.checkout.mkdir()
         self.git("clone", "--quiet", "--branch", "main", repository, ".")
+        # The last release may lack these options.
+        self.takes_anyway = "--anyway" in self.muster("promote", "--help").out
+        self.sets_by_name = "--env" in self.muster("set", "--help").out
 
-    def muster(self, *words: str) -> Answer:
+    def muster(self, *words: str, person: str = OPERATOR) -> Answer:
         command = [str(self.program), "--url", self.url, *words]
-        done = subprocess.run(command, cwd=self.folder, env=variables(), capture_output=True, text=True, timeout=LIMIT_S, check=False)
+        given = variables() | {"MUSTER_TOKEN": person}
+        done = subprocess.run(command, cwd=self.folder, env=given, capture_output=True, text=True, timeout=LIMIT_S, check=False)
         return Answer(done.returncode, done.stdout, done.stderr)
 
     def must(self, *words: str) -> Any:
@@ -58,17 +85,23 @@ class Demo:
             raise RuntimeError(f"muster {' '.join(words)} exits {answer.code}: {answer.text()}")
         return answer.json()
 
-    def call(self, path: str, body: Any = None) -> Any:
-        data = None if body is None else json.dumps(body).encode()
-        request = urllib.request.Request(self.url + path, data, {"Content-Type": "application/json"})
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=LIMIT_S) as answer:
-            return json.load(answer)
+    def get(self, path: str) -> Any:
+        return call(self.url + path)
 
-    def git(self, *words: str, **more: str) -> None:
+    def read(self, action: str, **members: Any) -> Any:
+        answer = call(f"{self.url}/ops", {"action": action} | members)
+        if answer.get("outcome") == "refused":
+            raise RuntimeError(f"{action} is refused: {answer}")
+        return answer
+
+    def order(self, action: str, **members: Any) -> Any:
+        return self.read(action, reason=REASON[1], **members)
+
+    def git(self, *words: str, **more: str) -> str:
         author = ["-c", "user.name=Dora", "-c", "user.email=dora@example.com"]
-        subprocess.run(["git", *author, *words], cwd=self.checkout, env=variables() | more, check=True)
+        return subprocess.check_output(["git", *author, *words], cwd=self.checkout, env=variables() | more, text=True)
 
-    def read(self, paths: list[str]) -> dict[str, str]:
+    def files(self, paths: list[str]) -> dict[str, str]:
         return {path: (self.checkout / path).read_text() for path in paths}
 
     def commit(self, files: dict[str, str]) -> None:
@@ -82,34 +115,37 @@ class Demo:
         self.git("add", "--all")
         self.git("commit", "--quiet", "--message", "Edit values by hand", GIT_AUTHOR_DATE=date, GIT_COMMITTER_DATE=date)
         self.git("push", "--quiet")
-        self.read_commits()
+        self.read("plan_promotion", target_key="default")
 
-    def read_commits(self) -> None:
-        self.call("/ops", {"action": "plan_promotion", "target_key": "default"})
-
-    def land(self) -> None:
-        """Ends the pause until each request has ended."""
-        self.must("resume", *REASON)
-        wait_for("the end of all requests", self.is_idle)
-        self.must("pause", *REASON)
+    def pull(self) -> None:
         self.git("pull", "--quiet", "--ff-only")
 
-    def is_idle(self) -> bool:
-        [partition] = self.call("/status")["partitions"]
-        return not partition["waiting"] and not partition["active_batch"]
+    def prepare(self) -> None:
+        """Stops the samples, and adds the paused partitions of the stories."""
+        self.order("pause", all=True)
+        wait_for("the samples", lambda: not any(partition["active_batch"] for partition in self.get("/status")["partitions"]))
+        self.pull()
+        for name in PARTITIONS:
+            where = {"project": "acme/access", "target_branch": "main", "allowed_prefixes": [f"{name}/"]}
+            self.order("set_partition", partition=name, **where, **SETTINGS)
+            self.order("pause", partition=name)
+
+        self.commit({"muster-rules.yaml": RULES})
+        self.order("set_rules", partition="default", on=True)
 
 
 def variables() -> dict[str, str]:
-    """The user's profiles, tokens and settings of Git must not reach the demo."""
+    """The user's profiles, tokens and settings of Git must not reach the demo. The judge starts the rounds."""
     kept = {name: value for name, value in os.environ.items() if name == "MUSTER_CACHE" or not name.startswith(("MUSTER_", "GIT_"))}
-    return kept | {"MUSTER_PROFILES": os.devnull, "GIT_CONFIG_GLOBAL": os.devnull, "ROUND_EVERY_S": "1"}
+    return kept | {"MUSTER_PROFILES": os.devnull, "GIT_CONFIG_GLOBAL": os.devnull, "ROUND_EVERY_S": "60", "SWEEP_EVERY_S": "10"}
 
 
 @contextlib.contextmanager
-def paused_demo(program: pathlib.Path, folder: pathlib.Path, listen: str) -> Iterator[Demo]:
+def paused_demo(program: pathlib.Path, folder: pathlib.Path) -> Iterator[Demo]:
+    """Only a demo with samples has several persons."""
     log = folder / "serve.log"
     with log.open("w") as file:
-        command = [str(program), "serve", "--demo", "--listen", listen]
+        command = [str(program), "serve", "--demo", "--samples", "--listen", "127.0.0.1:0"]
         server = subprocess.Popen(command, cwd=folder, env=variables(), stdin=subprocess.DEVNULL, stdout=file, stderr=file)
 
     try:
@@ -119,9 +155,7 @@ def paused_demo(program: pathlib.Path, folder: pathlib.Path, listen: str) -> Ite
             raise RuntimeError(f"the demo has not started:\n{log.read_text()}")
 
         demo = Demo(program, folder, announced[1], announced[2])
-        demo.must("partition", "set", "default", "--allow", "access/", "--allow", "apps/", *REASON)
-        demo.must("pause", *REASON)
-        demo.read_commits()
+        demo.prepare()
         yield demo
     finally:
         server.terminate()

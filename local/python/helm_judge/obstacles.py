@@ -1,44 +1,64 @@
-"""Finds the facts that allow Muster to refuse a promotion: a hold, a hotfix, or a version that was rolled back."""
+"""Finds the facts that allow Muster to refuse a promotion or a deploy. One without such a fact is plain, and must land."""
 
-from helm_judge.helm import Cell, Version
-from helm_judge.record import Commit, Promotion, Record, Rollback, Step
-from helm_judge.service import build_number
+from helm_judge.record import Commit, Deploy, Promotion, Record, Rollback
+from helm_judge.service import Cell, Version, build_number
 
 HOLD = "a hold"
 HOTFIX = "a hotfix"
 ROLLED_BACK = "a rolled-back version"
+NO_VERSION = "an empty tag without a chart"
+MISNAMED = "a patch with another name"
+ALIAS = "a YAML alias"
+FAILED = "a failed pipeline"
 
 
-def at_plan(record: Record, source: str, destination: str, has_rolled_back_option: bool) -> str | None:
+def of_deploy(record: Record, destination: str) -> str | None:
+    service = record.service
+    if any(hold.paths & set(service.chain(destination)) for hold in record.holds()):
+        return HOLD
+    if service.has_misnamed_patch and destination == "staging":
+        return MISNAMED
+    return ALIAS if any(service.is_alias(record.files[path]) for path in service.own_files(destination)) else None
+
+
+def at_plan(record: Record, source: str, destination: str, insists: bool) -> str | None:
     service = record.service
     for hold in record.holds():
         waits_in_source = not hold.has_landed and hold.paths & set(service.chain(source))
         if waits_in_source or hold.paths & set(service.chain(destination)):
             return HOLD
-    if has_rolled_back_option:
+    if any(not any(record.now[Cell(source, image)]) for image in service.images):
+        return NO_VERSION
+    if service.has_misnamed_patch and "staging" in (source, destination):
+        return MISNAMED
+    if insists:
         return None
 
-    waiting = [step for step in record.turn if step.request and step.paths & set(service.chain(destination))]
-    for image in service.images:
-        wanted, present = Cell(source, image), Cell(destination, image)
-        if is_hotfix(record, wanted, record.now[present], record.since(present, record.now[present].digest)):
-            return HOTFIX
-        if any(is_hotfix(record, wanted, step.versions[image], len(record.renderings)) for step in waiting if image in step.versions):
-            return HOTFIX
-        if set(record.now[wanted]) & (record.left_by(Rollback, present) | reverted_by_hand(record, present)):
-            return ROLLED_BACK
+    found = {of_image(record, Cell(source, image), Cell(destination, image)) for image in service.images}
+    return next((obstacle for obstacle in (HOTFIX, ROLLED_BACK) if obstacle in found), None)
+
+
+def of_image(record: Record, wanted: Cell, present: Cell) -> str | None:
+    chain = set(record.service.chain(present.environment))
+    underway = [step for step in record.turn if step.is_underway and step.paths & chain]
+    coming = [step.versions[present.image] for step in underway if present.image in step.versions]
+
+    if is_hotfix(record, wanted, record.now[present], [record.since(present, value) for value in record.now[present]]):
+        return HOTFIX
+    if any(is_hotfix(record, wanted, version, [len(record.renderings)] * 2) for version in coming):
+        return HOTFIX
+    if set(record.now[wanted]) & (record.left_by(Rollback, present) | reverted_by_hand(record, present)):
+        return ROLLED_BACK
     return None
 
 
-def is_hotfix(record: Record, source: Cell, present: Version, digest_since: int) -> bool:
-    """`present` has a value that the source never had. It is higher, or a digest that came after the source's version."""
+def is_hotfix(record: Record, source: Cell, present: Version, since: list[int]) -> bool:
+    """`present` has a value that the source never had. It is higher, or came after the source's version, as `since` says for each."""
     wanted = record.now[source]
-    for new, old in zip(wanted, present, strict=True):
+    for new, old, old_since in zip(wanted, present, since, strict=True):
         if not old or record.has_had(source, old):
             continue
-        if build_number(old) > build_number(new or wanted.tag):
-            return True
-        if old == present.digest and digest_since > record.since(source, new):
+        if build_number(old) > build_number(new or wanted.tag) or old_since >= max(record.since(source, new), 1):
             return True
     return False
 
@@ -48,14 +68,14 @@ def reverted_by_hand(record: Record, cell: Cell) -> set[str]:
     return {value for value in record.left_by(Commit, cell) if build_number(value) > build_number(record.now[cell].tag)}
 
 
-def while_waiting(record: Record, promotion: Promotion) -> str | None:
-    chain = set(record.service.chain(promotion.destination))
-    for step in later_steps(record, promotion):
-        if step.paths & chain and step.images & promotion.images:
+def while_waiting(record: Record, deploy: Deploy) -> str | None:
+    if deploy.has_failed:
+        return FAILED
+
+    service = record.service
+    for step in (step for step in deploy.later if step.images & deploy.images):
+        if step.paths & set(service.chain(deploy.destination)):
             return HOLD if isinstance(step, Rollback) else HOTFIX
+        if isinstance(deploy, Promotion) and isinstance(step, Rollback) and step.paths & set(service.chain(deploy.source)):
+            return ROLLED_BACK
     return None
-
-
-def later_steps(record: Record, step: Step) -> list[Step]:
-    """The commits and requests that came while this step waited."""
-    return [later for later in record.turn[record.turn.index(step) + 1 :] if later.request or later.has_landed]

@@ -1,9 +1,8 @@
-"""What the judge knows of one story. It comes from Helm, from Git, and from what the commands have printed."""
+"""What the judge knows of one story. It comes from the tools, from Git, and from what the commands have printed."""
 
 import dataclasses
 
-from helm_judge.helm import Cell, Rendering, Version
-from helm_judge.service import Service
+from helm_judge.service import Cell, Rendering, Service, Version
 
 
 @dataclasses.dataclass(eq=False)
@@ -15,20 +14,31 @@ class Step:
     request: str | None = None
     # The version of each image that a `set` or a promotion asks for.
     versions: dict[str, Version] = dataclasses.field(default_factory=dict)
+    # Only while it waits for an approval.
+    proposal: str | None = None
+    has_ended: bool = False
     has_landed: bool = False
+    # Its own pipeline has failed.
+    has_failed: bool = False
     # Why a command has sent nothing, or why its request has not landed.
     refusal: str = ""
-    # Helm's result and the files just before the step landed, and the cells that it changed.
+    # The commits and requests that came after it, until the end of its last turn.
+    later: list["Step"] = dataclasses.field(default_factory=list)
+    # The rendering and the files just before the step landed, and the cells that it changed.
     before: Rendering = dataclasses.field(default_factory=dict)
     files_before: dict[str, str] = dataclasses.field(default_factory=dict)
     changed: set[Cell] = dataclasses.field(default_factory=set)
-    # It has landed together with another request for one of its images. So Helm has not seen the state just before it.
+    # It has landed together with another request for one of its images. So no tool has seen the state just before it.
     is_mixed: bool = False
     is_undone: bool = False
 
     @property
     def name(self) -> str:
         return type(self).__name__.lower()
+
+    @property
+    def is_underway(self) -> bool:
+        return bool(self.request or self.proposal) and not self.has_ended
 
 
 @dataclasses.dataclass(eq=False)
@@ -42,15 +52,22 @@ class Set(Step):
 
 
 @dataclasses.dataclass(eq=False, kw_only=True)
-class Promotion(Step):
-    source: str
+class Deploy(Step):
+    """A `set` that names the service and its environment."""
+
     destination: str
-    has_rolled_back_option: bool
-    # Helm's result when the command ran.
+    # A fact that allows a refusal.
+    obstacle: str | None
+
+
+@dataclasses.dataclass(eq=False, kw_only=True)
+class Promotion(Deploy):
+    source: str
+    # The command has the options that accept a rolled-back version and a doubt.
+    insists: bool
+    # The rendering when the command ran.
     planned_on: Rendering
     notes: list[str]
-    # A hold or a hotfix that allows a refusal.
-    obstacle: str | None
 
 
 @dataclasses.dataclass(eq=False, kw_only=True)
@@ -61,6 +78,8 @@ class Rollback(Step):
     # The versions that it must bring back and hold. A commit by hand can take a cell out.
     held: Rendering
     is_released: bool = False
+    # It has failed, and another rollback of its keys came after it. Muster may end its hold.
+    is_repeated: bool = False
 
 
 @dataclasses.dataclass(frozen=True)
@@ -73,20 +92,35 @@ class Fault:
 class Record:
     service: Service
     files: dict[str, str]
-    # Each result of Helm, the newest last.
+    # Each result of the tool, the newest last.
     renderings: list[Rendering] = dataclasses.field(default_factory=list)
     landed: list[Step] = dataclasses.field(default_factory=list)
-    # The steps since the last merge.
+    # The steps of this turn, after the proposals that wait since an earlier one.
     turn: list[Step] = dataclasses.field(default_factory=list)
+    rollbacks: list[Rollback] = dataclasses.field(default_factory=list)
 
     @property
     def now(self) -> Rendering:
         return self.renderings[-1]
 
+    def add(self, step: Step) -> None:
+        if step.is_underway or step.has_landed:
+            self.follow_with(step)
+        self.turn.append(step)
+        if isinstance(step, Rollback):
+            self.rollbacks.append(step)
+
+    def follow_with(self, step: Step) -> None:
+        for earlier in self.turn:
+            if earlier is not step:
+                earlier.later.append(step)
+
     def holds(self) -> list[Rollback]:
-        """A hold begins when Muster accepts its rollback."""
-        accepted = self.landed + [step for step in self.turn if step.request and step not in self.landed]
-        return [step for step in accepted if isinstance(step, Rollback) and not step.is_released]
+        """A hold begins when Muster accepts its rollback. It stays if the pipeline fails."""
+        return [step for step in self.rollbacks if (step.is_underway or step.has_landed or step.has_failed) and not step.is_released]
+
+    def proposals(self) -> list[Step]:
+        return [step for step in self.turn if step.proposal and not step.has_ended]
 
     def undoable(self) -> list[Step]:
         return [step for step in self.landed if not isinstance(step, Rollback) and not step.is_undone]

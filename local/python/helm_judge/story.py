@@ -5,30 +5,42 @@ import random
 import re
 import shlex
 import textwrap
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 
-from helm_judge import obstacles, promises
-from helm_judge.demo import REASON, Answer, Demo
-from helm_judge.helm import Cell, Rendering, Version
-from helm_judge.record import Commit, Fault, Promotion, Record, Rollback, Set, Step
-from helm_judge.service import ENVIRONMENTS, Service, Style, block_of
+from helm_judge import kinds, obstacles, promises
+from helm_judge.demo import APPROVER, OPERATOR, PROPOSER, REASON, Answer, Demo
+from helm_judge.record import Commit, Deploy, Fault, Promotion, Record, Rollback, Set, Step
+from helm_judge.service import ENVIRONMENTS, Cell, Rendering, Version, partition_of
 
 STEPS_MAX = 8
 # How often the next step comes while the requests of this one still wait.
 PAUSE_SHARE = 0.3
+# How often a promotion needs an approval.
+PROPOSAL_SHARE = 0.3
+# How often the pipelines of a story fail, until the end of the turn: after a rollback, and after another request.
+BAD_ROLLBACK_SHARE = 0.2
+BAD_SHARE = 0.03
 DIRECTIONS = [("staging", "production")] * 3 + [("dev", "staging")] * 2 + [("dev", "production")]
 
 
+def shortened(text: str) -> str:
+    """Of a long file, only the lines with a version."""
+    lines = text.splitlines()
+    return "\n".join(lines if len(lines) < 22 else [line for line in lines if re.search(r"^\w+:$|(tag|digest|Version|image): ", line)])
+
+
 class Story:
-    def __init__(self, seed: int) -> None:
+    def __init__(self, seed: int, created_chart: dict[str, str]) -> None:
         self.seed = seed
         self.random = random.Random(seed)
-        self.service = Service.generate(f"s{seed}", self.random)
+        self.service = kinds.generate(f"s{seed}", self.random, created_chart)
         self.first_files = self.service.first_files()
         self.record = Record(self.service, self.first_files)
         self.steps_left = self.random.randint(5, STEPS_MAX)
         # The files of a commit that is not pushed yet.
         self.edited: dict[str, str] = {}
+        # Each pipeline fails that tests one of its files.
+        self.is_bad = False
         self.lines: list[str] = []
         # The first fault of each kind.
         self.faults: dict[str, Fault] = {}
@@ -45,118 +57,184 @@ class Story:
                 self.faults[fault.kind] = fault
                 self.tell(f"BROKEN: {fault.kind}", fault.detail)
 
-    def play_step(self, demo: Demo) -> bool:
-        """Returns whether the pause goes on, so that the next step comes before the merge."""
+    def has_steps(self) -> bool:
+        return self.steps_left > 0 or bool(self.record.proposals())
+
+    def play_step(self, demo: Demo, without_holds: set[str]) -> bool:
+        """Returns whether the pause goes on, so that the next step comes before the merge. No rollback goes to these partitions."""
         record = self.record
-        may_roll_back = record.undoable() and not any(isinstance(step, Rollback) for step in record.turn)
-        holds = [hold for hold in record.holds() if hold.has_landed]
+        if self.steps_left <= 0:
+            self.approve(demo)
+            return False
+
+        undoable = [step for step in record.undoable() if partition_of(min(step.paths)) not in without_holds]
+        may_roll_back = undoable and not any(isinstance(step, Rollback) for step in record.turn)
+        underway = [step for step in record.turn if step.is_underway]
         last = next(reversed(record.landed + record.turn), None)
-        weights = {
-            self.deploy: 9 if isinstance(last, Promotion | Rollback) else 5,
-            self.commit: 9 if isinstance(last, Promotion) and not last.has_landed else 1.5,
+        is_after_hold = isinstance(last, Rollback) or any(hold.has_failed for hold in record.holds())
+        weights: dict[Callable[[Demo], None], float] = {
+            self.set_keys: 8 if is_after_hold or isinstance(last, Promotion) else 4,
+            self.deploy: 2,
+            self.commit: 6 if isinstance(last, Promotion) and not last.has_landed else 1.5,
             self.promote: 5,
-            self.roll_back: 5 if may_roll_back else 0,
-            self.release: 3 if holds else 0,
+            self.approve: 5 if record.proposals() else 0,
+            lambda demo: self.roll_back(demo, undoable): 0 if not may_roll_back else 12 if underway else 5,
+            self.release: 3 if self.releasable() else 0,
         }
         self.random.choices(list(weights), list(weights.values()))[0](demo)
-
         self.steps_left -= 1
-        goes_on = self.steps_left > 0 and any(step.request for step in record.turn) and self.random.random() < PAUSE_SHARE
+
+        waiting = [step for step in record.turn if step.request and step.is_underway]
+        if waiting and self.random.random() < (BAD_ROLLBACK_SHARE if isinstance(record.turn[-1], Rollback) else BAD_SHARE):
+            self.is_bad = True
+            self.tell("(its pipelines fail in this turn)")
+        goes_on = self.steps_left > 0 and bool(waiting) and self.random.random() < PAUSE_SHARE
         if goes_on:
             self.tell("(a pause: the requests still wait)")
         return goes_on
 
-    def run(self, demo: Demo, *words: str) -> Answer:
-        answer = demo.muster(*words)
-        self.tell(f"$ muster {shlex.join(words)}   # exit {answer.code}")
+    def run(self, demo: Demo, *words: str, person: str = OPERATOR) -> Answer:
+        answer = demo.muster(*words, person=person)
+        self.tell(f"$ muster {shlex.join(words)}   # exit {answer.code}{'' if person == OPERATOR else f', by {person}'}")
         return answer
 
     def choose_place(self) -> tuple[str, str]:
-        """A file and an image. Most promises are about shared files, and about images that are held or have just changed."""
+        """A file and an image. Most promises are about images that are held or have just changed."""
         service = self.service
         watched = [*self.record.holds(), *self.record.landed[-1:], *self.record.turn]
         images = [*service.images, *(image for step in watched for image in sorted(step.images) * 2)]
         paths = service.paths()
-        weights = [2 * len(service.readers(path)) - 1 for path in paths]
+        # A job of an environment that inherits a held value tests the hold most.
+        has_shared_hold = any(not service.owner(min(hold.paths)) for hold in self.record.holds())
+        weights = [service.weight(path) * (4 if has_shared_hold and service.owner(path) else 1) for path in paths]
         return self.random.choices(paths, weights)[0], self.random.choice(images)
 
     def choose_version(self, path: str, image: str) -> Version:
         """A new build, or one that an environment runs."""
         running = [self.record.now[Cell(environment, image)] for environment in ENVIRONMENTS]
-        others = [version for version in running if version.tag not in self.record.files[path]]
+        others = [version for version in running if version.tag and version.tag not in self.record.files[path]]
         if others and self.random.random() < 0.4:
             return self.random.choice(others)
 
         tag, digest = self.service.build()
-        has_digest = self.service.images[image] == Style.PINNED and self.random.random() < 0.75
+        has_digest = self.service.is_pinned(image) and self.random.random() < 0.75
         return Version(tag, digest if has_digest else "")
 
-    def deploy(self, demo: Demo) -> None:
+    def set_keys(self, demo: Demo) -> None:
         path, image = self.choose_place()
         images = {image, self.random.choice(list(self.service.images))} if self.random.random() < 0.25 else {image}
         versions = {image: self.choose_version(path, image) for image in sorted(images)}
-        assignments = [word for image, version in versions.items() for word in self.service.assignments(image, *version)]
-        anchors = ["--anchors"] if self.service.has_aliases else []
+        assignments = [word for image, version in versions.items() for word in self.service.assignments(path, image, version)]
 
-        answer = self.run(demo, "set", path, *assignments, *anchors, "--create", "--json")
+        answer = self.run(demo, "set", path, *assignments, *self.anchors(), "--create", "--json")
         request = answer.json()["operation_id"] if answer.code == 0 else None
-        if "web" in images and "*" in block_of("worker", self.record.files[path]):
+        if "web" in images and self.service.is_alias(self.record.files[path]):
             versions.setdefault("worker", versions["web"])
-        self.record.turn.append(Set({path}, self.service.with_aliases(images), request, versions))
+        self.record.add(Set({path}, self.service.with_aliases(images), request, versions))
+
+    def anchors(self) -> list[str]:
+        return ["--anchors"] if self.service.has_aliases else []
+
+    def deploy(self, demo: Demo) -> None:
+        """A program that cannot deploy by name gets the environment's last file."""
+        service = self.service
+        environment, image = self.random.choice(ENVIRONMENTS), self.random.choice(service.images)
+        images = {other for other in service.images if service.repository(other) == service.repository(image)}
+        tag, digest = service.build()
+        version = Version(tag, digest if service.is_pinned(image) else "")
+
+        path = service.chain(environment)[-1]
+        if demo.sets_by_name:
+            named = ["--image", service.repository(image)] if len(images) < len(service.images) else []
+            words = [service.name, "--env", environment, "@".join(filter(None, version)), *named]
+        else:
+            words = [path, *(word for image in sorted(images) for word in service.assignments(path, image, version)), "--create"]
+        obstacle = obstacles.of_deploy(self.record, environment)
+        answer = self.run(demo, "set", *words, *self.anchors(), "--json")
+
+        request = answer.json()["operation_id"] if answer.code == 0 else None
+        paths = {value["path"] for value in demo.get(f"/requests/{request}")["values"]} if request else {path}
+        refusal = "" if request else answer.text()
+        versions = dict.fromkeys(images, version)
+        self.record.add(Deploy(paths, images, request, versions, refusal=refusal, destination=environment, obstacle=obstacle))
 
     def commit(self, _demo: Demo) -> None:
         path, image = self.choose_place()
         text = self.service.edited_by_hand(path, self.record.files[path], image)
-        self.tell(f"A commit by hand gives {path} this text:", text)
+        self.tell(f"A commit by hand gives {path} this text:", shortened(text))
         if text != self.record.files[path]:
             self.edited = {path: text}
-            self.record.turn.append(Commit({path}, self.service.with_aliases({image}), has_landed=True))
+            self.record.add(Commit({path}, self.service.with_aliases({image}), has_ended=True, has_landed=True))
 
     def promote(self, demo: Demo) -> None:
         directions = [direction for direction in DIRECTIONS if not self.contradicts_alias(*direction)]
         if not directions:
-            self.deploy(demo)
+            self.set_keys(demo)
             return
 
-        # A refusal because of a hotfix shows least.
-        weights = [1 if obstacles.at_plan(self.record, *direction, False) == obstacles.HOTFIX else 4 for direction in directions]
+        # A refusal shows least.
+        weights = [1 if obstacles.at_plan(self.record, *direction, False) else 4 for direction in directions]
         source, destination = self.random.choices(directions, weights)[0]
-        has_option = self.random.random() < 0.3
-        options = ["--rolled-back"] * has_option + ["--anchors"] * self.service.has_aliases
-        obstacle = obstacles.at_plan(self.record, source, destination, has_option)
-        answer = self.run(demo, "promote", self.service.name, "--from", source, "--to", destination, *options, "--yes", "--json")
+        insists = self.random.random() < 0.25
+        options = ["--rolled-back"] * insists + ["--anyway"] * (insists and demo.takes_anyway) + self.anchors()
+        person = PROPOSER if self.random.random() < PROPOSAL_SHARE else OPERATOR
+        obstacle = obstacles.at_plan(self.record, source, destination, insists)
+        words = [self.service.name, "--from", source, "--to", destination, *options]
+        answer = self.run(demo, "promote", *words, "--yes", "--json", person=person)
 
         # A failure before the plan prints a problem instead.
         [plan] = answer.json().get("services", [{"values": [], "notes": [], "error": answer.text()}])
         changes = [f"{value['path']} {value['key']} {value['old']} → {value['new']}" for value in plan["values"]]
-        self.lines += [f"    {line}" for line in changes + plan["notes"]]
+        notes = plan["notes"] + [doubt["message"] for doubt in plan.get("doubts", [])]
+        self.lines += [f"    {line}" for line in changes + notes + [plan["error"]] if line]
+        admitted = plan.get("admitted") or {}
         promotion = Promotion(
             paths={value["path"] for value in plan["values"]},
             images=self.service.with_aliases(self.service.images_in(" ".join(value["key"] for value in plan["values"]))),
-            request=(plan.get("admitted") or {}).get("operation_id"),
+            request=admitted.get("operation_id"),
+            proposal=admitted.get("proposal_id"),
             versions={image: self.record.now[Cell(source, image)] for image in self.service.images},
             refusal=(plan["error"] or answer.text()) if answer.code != 0 else "",
             source=source,
             destination=destination,
-            has_rolled_back_option=has_option,
+            insists=insists,
             planned_on=self.record.now,
-            notes=plan["notes"],
+            notes=notes,
             obstacle=obstacle,
         )
-        self.record.turn.append(promotion)
+        self.record.add(promotion)
+
+    def approve(self, demo: Demo) -> None:
+        step = self.random.choice(self.record.proposals())
+        answer = self.run(demo, "approve", str(step.proposal), "--yes", person=APPROVER)
+        self.read_proposal(demo, step)
+        if step.request:
+            self.record.follow_with(step)
+        elif not step.has_ended:
+            step.has_ended = True
+            self.add_faults([Fault("an approval does not end its proposal", answer.text())])
+
+    def read_proposal(self, demo: Demo, step: Step) -> None:
+        proposal = demo.get(f"/proposals/{step.proposal}")
+        if proposal.get("operation_id"):
+            step.request = proposal["operation_id"]
+            step.proposal = None
+        elif proposal["status"] != "OPEN":
+            step.has_ended = True
+            step.refusal = f"{proposal['status']}: {proposal.get('message')}"
+            self.tell(f"The proposal {step.proposal} is {step.refusal}")
 
     def contradicts_alias(self, source: str, destination: str) -> bool:
         """The destination's own file says that both images are equal, but the source's are not. No edit of a value can promote that."""
-        own = [path for path in self.service.chain(destination) if self.service.owner(path) == destination]
-        if not any("*" in block_of("worker", self.record.files[path]) for path in own):
+        if not any(self.service.is_alias(self.record.files[path]) for path in self.service.own_files(destination)):
             return False
         return self.record.now[Cell(source, "web")] != self.record.now[Cell(source, "worker")]
 
-    def roll_back(self, demo: Demo) -> None:
+    def roll_back(self, demo: Demo, allowed: list[Step]) -> None:
         record = self.record
         service = self.service
         undoable = record.undoable()
-        chosen = self.random.choices(undoable, [(3 if step.changed else 1) * 2**number for number, step in enumerate(undoable)])[0]
+        chosen = self.random.choices(allowed, [(1 + 2 * len(step.changed)) * 2**number for number, step in enumerate(allowed)])[0]
         path = min(chosen.paths)
         owner = service.owner(path)
 
@@ -176,12 +254,14 @@ class Story:
         sent = re.search(r"^Request (\S+?):? .*", answer.out, re.MULTILINE) if answer.code == 0 else None
         images = service.with_aliases(service.images_in(sent[0])) if sent else set()
         undone = next((step for step in reversed(candidates) if step.images & images), candidates[-1])
-        is_newest = undone is record.landed[-1] and not record.turn
+        is_newest = undone is record.landed[-1] and all(step.proposal for step in record.turn)
         held = self.versions_before(undone)
         if words != [chosen.request]:
             # Without the id of a request, the command passes over a version that was rolled back before.
             held = {cell: version for cell, version in held.items() if version.tag not in record.left_by(Rollback, cell)}
 
+        # Without a chart, an empty tag names no version to return to.
+        is_clear = all(any(version) for version in held.values()) and not service.has_misnamed_patch
         rollback = Rollback(
             paths={path for path in service.paths() if sent and path in sent[0]},
             images=images,
@@ -189,10 +269,12 @@ class Story:
             refusal="" if sent else answer.text(),
             undone=undone,
             printed=answer.text(),
-            must_land=is_newest and bool(undone.request and undone.changed) and not undone.is_mixed,
+            must_land=is_newest and bool(undone.request and undone.changed) and not undone.is_mixed and is_clear,
             held=held,
         )
-        record.turn.append(rollback)
+        for hold in record.holds():
+            hold.is_repeated |= hold.has_failed and bool(hold.paths & rollback.paths and hold.images & rollback.images)
+        record.add(rollback)
 
     def versions_before(self, undone: Step) -> Rendering:
         """The versions that a rollback of this step must bring back."""
@@ -210,8 +292,11 @@ class Story:
                 versions[cell] = undone.before[cell]
         return versions
 
+    def releasable(self) -> list[Rollback]:
+        return [hold for hold in self.record.holds() if hold.has_ended and not hold.is_repeated]
+
     def release(self, demo: Demo) -> None:
-        hold = self.random.choice([hold for hold in self.record.holds() if hold.has_landed])
+        hold = self.random.choice(self.releasable())
         path = min(hold.paths)
         forms = [[path], [str(hold.request)]]
         if len(readers := self.service.readers(path)) == 1:
@@ -222,62 +307,16 @@ class Story:
         remaining = {listed["operation_id"] for listed in demo.must("holds")}
         if answer.code != 0 or hold.request in remaining:
             self.add_faults([Fault("a release does not end the hold", answer.text())])
-        self.add_faults(promises.release_explains(self.record, hold, answer.text()))
+        if hold.has_landed:
+            self.add_faults(promises.release_explains(self.record, hold, answer.text()))
 
         # The command may also end the other holds of these environments.
         files = {file for environment in readers for file in self.service.chain(environment)}
         for other in self.record.holds():
             other.is_released = other.request not in remaining and bool(other.paths & files)
 
-    def see_commit(self, files: dict[str, str], rendering: Rendering) -> None:
-        commit = self.record.turn[-1]
-        self.show_changes(rendering)
-        self.record.add_landed([commit], files, rendering)
-        self.edited = {}
-
-        # A hold stops jobs, and not people.
-        for hold in self.record.holds():
-            edited = commit.images if commit.paths & hold.paths else set()
-            hold.held = {cell: version for cell, version in hold.held.items() if cell not in commit.changed and cell.image not in edited}
-
-    def see_merge(self, demo: Demo, files: dict[str, str], rendering: Rendering) -> None:
-        record = self.record
-        for step in record.turn:
-            if step.request:
-                self.read_result(demo, step)
-            if isinstance(step, Promotion):
-                step.obstacle = step.obstacle or obstacles.while_waiting(record, step)
-            self.count(step)
-
-        self.show_changes(rendering)
-        self.add_faults(promises.of_merge(record, rendering))
-        record.add_landed([step for step in record.turn if step.request and step.has_landed], files, rendering)
-        record.turn = []
-
-    def read_result(self, demo: Demo, step: Step) -> None:
-        request = demo.call(f"/requests/{step.request}")
-        step.has_landed = request["status"] == "MERGED"
-        # A later request with the same keys takes over, and is judged itself.
-        if not step.has_landed and request.get("code") != "superseded":
-            step.refusal = f"{request['status']}: {request.get('message')}"
-        self.tell(f"The {step.name} {step.request} is {step.refusal or request['status']}")
-
-    def count(self, step: Step) -> None:
-        if isinstance(step, Promotion) and step.refusal:
-            self.counts[f"promotions: refused, with {step.obstacle or 'no hold and no hotfix'}"] += 1
-        elif isinstance(step, Promotion) and not step.request:
-            self.counts["promotions: nothing to copy"] += 1
-        elif step.has_landed:
-            self.counts[f"{step.name}s: landed"] += 1
-        else:
-            self.counts[f"{step.name}s: {'replaced' if step.request and not step.refusal else 'refused'}"] += 1
-
-    def show_changes(self, rendering: Rendering) -> None:
-        now = self.record.now
-        self.lines += [f"    Helm: {cell}: {now[cell]} → {version}" for cell, version in rendering.items() if version != now[cell]]
-
     def report(self) -> str:
         lines = [f"=== Seed {self.seed}"]
         for path, text in self.first_files.items():
-            lines += [f"{path}, read by {', '.join(self.service.readers(path))}:", textwrap.indent(text.rstrip(), "    ")]
+            lines += [f"{path}, read by {', '.join(self.service.readers(path))}:", textwrap.indent(shortened(text), "    ")]
         return "\n".join(lines + self.lines) + "\n"
