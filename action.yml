@@ -1,11 +1,23 @@
 name: Muster
-description: Sets values in a Git repository through Muster, and waits for the merge. Without `file`, it only installs the command.
+description: Sets values in a Git repository through Muster, and waits for the merge. Without `service` or `file`, it only installs the command.
 inputs:
   url:
     description: Address of `muster serve`, or the output ApiEndpoint of a stack on AWS
     required: true
+  service:
+    description: The service to deploy, as `muster deploys` names it. It needs `environment` and `version`
+    default: ""
+  environment:
+    description: The environment that gets the version
+    default: ""
+  version:
+    description: A tag, or TAG@DIGEST. Put a version such as 1.10 in quotes
+    default: ""
+  image_name:
+    description: The image or the chart that gets the version, if the service has several
+    default: ""
   file:
-    description: The files to change, one on each line
+    description: In place of a service, the files to change, one on each line
     default: ""
   values:
     description: KEY=VALUE, one on each line
@@ -22,6 +34,9 @@ inputs:
   until:
     description: "What the job waits for: `merged`, or `applied` by the check that the partition names"
     default: merged
+  anyway:
+    description: With `true`, the job sets the values also if Muster doubts that an environment gets them all
+    default: "false"
   timeout:
     description: How long the job waits
     default: 30m
@@ -41,12 +56,17 @@ runs:
     - shell: bash
       env:
         MUSTER_URL: ${{ inputs.url }}
+        INPUT_SERVICE: ${{ inputs.service }}
+        INPUT_ENVIRONMENT: ${{ inputs.environment }}
+        INPUT_VERSION: ${{ inputs.version }}
+        INPUT_IMAGE_NAME: ${{ inputs.image_name }}
         INPUT_FILE: ${{ inputs.file }}
         INPUT_VALUES: ${{ inputs.values }}
         INPUT_REPO: ${{ inputs.repo }}
         INPUT_BRANCH: ${{ inputs.branch }}
         INPUT_SEQUENCE: ${{ inputs.sequence }}
         INPUT_UNTIL: ${{ inputs.until }}
+        INPUT_ANYWAY: ${{ inputs.anyway }}
         INPUT_TIMEOUT: ${{ inputs.timeout }}
         INPUT_TOKEN: ${{ inputs.token }}
         INPUT_PROGRAM: ${{ inputs.program }}
@@ -97,16 +117,19 @@ runs:
         fi
         "$program" --version || fail "The command does not start on this runner ($system). It may need another processor or a newer glibc." \
           "Choose another runner, or set the input program to the static binary of 'make package'."
-        [[ -n $INPUT_FILE$INPUT_VALUES ]] || exit 0
+        [[ -n $INPUT_SERVICE$INPUT_ENVIRONMENT$INPUT_VERSION$INPUT_FILE$INPUT_VALUES ]] || exit 0
 
         [[ -z $INPUT_TOKEN ]] || export MUSTER_TOKEN=$INPUT_TOKEN
         case $INPUT_UNTIL in
-          merged) waiting=(--wait) ;;
-          applied) waiting=(--wait --applied) ;;
+          merged) options=(--wait) ;;
+          applied) options=(--wait --applied) ;;
           *) echo "The input until must be merged or applied." >&2; exit 2 ;;
         esac
+        [[ $INPUT_ANYWAY != true ]] || options+=(--anyway)
         operands=()
-        while read -r line; do [[ -z $line ]] || operands+=("$line"); done <<<"$INPUT_FILE"$'\n'"$INPUT_VALUES"
+        lines=$(printf '%s\n' "$INPUT_SERVICE" "$INPUT_VERSION" "$INPUT_FILE" "$INPUT_VALUES")
+        while read -r line; do [[ -z $line ]] || operands+=("$line"); done <<<"$lines"
         cd "$workspace"
         "$program" set ${INPUT_REPO:+"--repo=$INPUT_REPO"} ${INPUT_BRANCH:+"--branch=$INPUT_BRANCH"} \
-          --sequence "$INPUT_SEQUENCE" "${waiting[@]}" --timeout "$INPUT_TIMEOUT" -- "${operands[@]}"
+          ${INPUT_ENVIRONMENT:+"--env=$INPUT_ENVIRONMENT"} ${INPUT_IMAGE_NAME:+"--image=$INPUT_IMAGE_NAME"} \
+          --sequence "$INPUT_SEQUENCE" "${options[@]}" --timeout "$INPUT_TIMEOUT" -- "${operands[@]}"

@@ -304,7 +304,10 @@ paths:
     get:
       operationId: getRequest
       summary: Read a request
+      parameters:
+        - { name: view, in: query, description: "`withdrawal` adds `brings_back`.", schema: { enum: [withdrawal] } }
       responses:
+        "400": { $ref: "#/components/responses/InvalidRequest" }
         "200":
           description: The request.
           content:
@@ -503,6 +506,93 @@ paths:
                   - $ref: "#/components/schemas/RulesUnconfirmed"
                   - $ref: "#/components/schemas/TryAgain"
                   - $ref: "#/components/schemas/Unavailable"
+  /promotions/{promotion_id}:
+    parameters:
+      - name: promotion_id
+        in: path
+        required: true
+        description: The whole id, or its last 8 characters.
+        schema: { type: string }
+    get:
+      operationId: getPromotion
+      summary: Read a promotion
+      description: It lists the services whose proposals or requests the caller may read, and the merged ones whose files the caller may read.
+      responses:
+        "200":
+          description: The promotion.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/Promotion" }
+        "400": { $ref: "#/components/responses/InvalidRequest" }
+        "401": { $ref: "#/components/responses/NoPrincipal" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
+        "404": { $ref: "#/components/responses/NotFound" }
+        "500": { $ref: "#/components/responses/InternalError" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+  /promotions/{promotion_id}/decisions:
+    parameters:
+      - name: promotion_id
+        in: path
+        required: true
+        description: The whole id, or its last 8 characters.
+        schema: { type: string }
+    post:
+      operationId: postPromotionDecision
+      summary: Approve or deny a promotion
+      description: >-
+        The decision counts for each service that the caller may decide. The services that it completes are admitted together.
+      requestBody:
+        required: true
+        description: At most 262,144 bytes.
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [verdict, hash]
+              properties:
+                verdict: { $ref: "#/components/schemas/Verdict" }
+                hash:
+                  description: "`hash` of the promotion, as the person has read it."
+                  type: string
+                  pattern: "^[0-9a-f]{64}$"
+                comment: { type: [string, "null"], maxLength: 1000 }
+      responses:
+        "200":
+          description: The promotion. A service for which the decision was not stored keeps `may_decide`.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/Promotion" }
+        "400": { $ref: "#/components/responses/InvalidRequest" }
+        "401": { $ref: "#/components/responses/NoPrincipal" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
+        "404": { $ref: "#/components/responses/NotFound" }
+        "409":
+          description: Muster stored no decision.
+          content:
+            application/problem+json:
+              schema:
+                oneOf:
+                  - $ref: "#/components/schemas/ProposalEnded"
+                  - $ref: "#/components/schemas/AlreadyDecided"
+                  - $ref: "#/components/schemas/OtherContent"
+        "413":
+          description: The body is too large.
+          content:
+            application/problem+json:
+              schema: { $ref: "#/components/schemas/TooLarge" }
+        "500": { $ref: "#/components/responses/InternalError" }
+        "503":
+          description: Not possible now. Send the same request again later.
+          headers:
+            Retry-After: { $ref: "#/components/headers/RetryAfter" }
+          content:
+            application/problem+json:
+              schema:
+                oneOf:
+                  - $ref: "#/components/schemas/RulesUnconfirmed"
+                  - $ref: "#/components/schemas/TryAgain"
+                  - $ref: "#/components/schemas/Unavailable"
   /holds:
     get:
       operationId: listHolds
@@ -587,6 +677,32 @@ paths:
         "401": { $ref: "#/components/responses/NoPrincipal" }
         "403": { $ref: "#/components/responses/NotAllowed" }
         "404": { $ref: "#/components/responses/NotFound" }
+        "500": { $ref: "#/components/responses/InternalError" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+  /values/commits:
+    get:
+      operationId: listHandCommits
+      summary: The commits that have changed values without Muster, the newest first
+      description: The list covers the newest 5,000 changes of keys that have a history.
+      parameters:
+        - { name: text, in: query, description: "The beginning of a commit, or a part of its author, a file, a key or a value.", schema: { type: string } }
+        - { name: since, in: query, description: Only commits that Muster has found since then., schema: { type: string, format: date-time } }
+        - { name: cursor, in: query, description: "`next_cursor` of the page before.", schema: { type: integer, minimum: 1, maximum: 4294967295 } }
+        - { name: limit, in: query, schema: { type: integer, minimum: 1, maximum: 100, default: 50 } }
+      responses:
+        "200":
+          description: One page of commits.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [commits, next_cursor]
+                properties:
+                  commits: { type: array, items: { $ref: "#/components/schemas/HandCommit" } }
+                  next_cursor: { $ref: "#/components/schemas/TextOrNull" }
+        "400": { $ref: "#/components/responses/InvalidRequest" }
+        "401": { $ref: "#/components/responses/NoPrincipal" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
         "500": { $ref: "#/components/responses/InternalError" }
         "503": { $ref: "#/components/responses/Unavailable" }
   /values/rollback:
@@ -794,6 +910,7 @@ paths:
                     description: The partitions in which unread commits may have changed accesses. Omitted if there is none.
                     type: array
                     items: { $ref: "#/components/schemas/Behind" }
+                  is_partial: { type: boolean, description: The caller may not read each access that could fit the query. Otherwise omitted. }
                   renamed_to:
                     description: The new name of `target`, if a commit has renamed its file and you may see an access there.
                     type: string
@@ -804,6 +921,54 @@ paths:
         "403": { $ref: "#/components/responses/NotAllowed" }
         "500": { $ref: "#/components/responses/InternalError" }
         "503": { $ref: "#/components/responses/Unavailable" }
+  /temporary-roles/{operation_id}:
+    delete:
+      operationId: endTemporaryRole
+      summary: End a temporary role now, so that the earlier one returns
+      description: >-
+        Muster sends the grant that it would send at the expiry. This needs no approval. The caller must have sent each grant of the
+        temporary role, or else be an owner or an operator, and not its subject.
+      parameters:
+        - name: operation_id
+          in: path
+          required: true
+          description: That of the access.
+          schema: { $ref: "#/components/schemas/OperationId" }
+        - { name: reason, in: query, description: For the audit., schema: { type: string, maxLength: 1000 } }
+      responses:
+        "200":
+          description: The earlier role is returning already, by this request.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/Admitted" }
+        "201":
+          description: The request by which the earlier role returns.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/Admitted" }
+        "400": { $ref: "#/components/responses/InvalidRequest" }
+        "401": { $ref: "#/components/responses/NoPrincipal" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
+        "404": { $ref: "#/components/responses/NotFound" }
+        "409":
+          description: Another request for the access has not ended, or its partition is closed.
+          content:
+            application/problem+json:
+              schema:
+                oneOf:
+                  - $ref: "#/components/schemas/BindingHeld"
+                  - $ref: "#/components/schemas/PartitionClosed"
+        "500": { $ref: "#/components/responses/InternalError" }
+        "503":
+          description: Not possible now. Send the same request again later.
+          headers:
+            Retry-After: { $ref: "#/components/headers/RetryAfter" }
+          content:
+            application/problem+json:
+              schema:
+                oneOf:
+                  - $ref: "#/components/schemas/TryAgain"
+                  - $ref: "#/components/schemas/Unavailable"
   /reviews:
     get:
       operationId: listReviews
@@ -835,6 +1000,7 @@ paths:
                   reviews:
                     type: array
                     items: { $ref: "#/components/schemas/DueReview" }
+                  is_forbidden: { type: boolean, description: "Only if the caller may not read the reviews of `target`, whether it exists or not." }
                   lacks_target: { type: boolean, description: "Only if `target` is unknown, has no reviews, or is hidden from the caller." }
                   next_cursor: { type: [string, "null"] }
         "400": { $ref: "#/components/responses/InvalidRequest" }
@@ -928,6 +1094,7 @@ paths:
                         result:
                           enum: [kept, removed, changed, not_due, own_access, not_a_reviewer, locked_out, rules_stale, not_removed, preempted]
                         refusal: { type: string, description: Why the access got no decision. }
+                        kept_by: { type: string, description: "Only with `not_due`: who has kept the access in its last review." }
                         operation_id: { $ref: "#/components/schemas/OperationId" }
         "400": { $ref: "#/components/responses/InvalidRequest" }
         "401": { $ref: "#/components/responses/NoPrincipal" }
@@ -1021,7 +1188,7 @@ paths:
       description: |
         Accepts the input of the function `ops`, with the caller as `actor`. The additional action `round` starts a round, as the
         function `claim-round` does. If the state does not allow an action, the answer has the outcome `refused` and a `reason`.
-        Callers who are no operators can use only the actions `get`, `try_rollback` and `plan_promotion`, and readers also `log`.
+        Callers who are no operators can use only the actions `get`, `try_rollback`, `plan_promotion` and `plan_deploy`, and readers also `log`.
       requestBody:
         required: true
         content:
@@ -1032,7 +1199,7 @@ paths:
               required: [action]
               properties:
                 action:
-                  enum: [status, show, why, plan, get, try_rollback, plan_promotion, doctor, trial, list_partitions, list_targets, log, set_partition, set_target, pause, resume,
+                  enum: [status, show, why, plan, get, try_rollback, plan_promotion, plan_deploy, doctor, trial, list_partitions, list_targets, log, set_partition, set_target, pause, resume,
                          list_rules, set_rules, split_partition, remove_partition, reset_sequence,
                          abort, requeue, unblock, accept, withdraw, recover, reopen, adopt, offboard,
                          unlock, bind, link, unlink, drift, audit, purge, forget, round]
@@ -1111,7 +1278,7 @@ paths:
         "400": { $ref: "#/components/responses/InvalidRequest" }
         "401": { $ref: "#/components/responses/NoPrincipal" }
         "403":
-          description: The caller is not an operator, or is locked out. Others may run only `get`, `try_rollback` and `plan_promotion`, and readers also `log`.
+          description: The caller is not an operator, or is locked out. Others may run only `get`, `try_rollback`, `plan_promotion` and `plan_deploy`, and readers also `log`.
           content:
             application/problem+json:
               schema:
@@ -1127,9 +1294,9 @@ paths:
   /ops/read:
     post:
       operationId: postOpsRead
-      summary: Read a value from the repository, try a rollback, or plan a promotion
+      summary: Read a value from the repository, try a rollback, or plan a promotion or a deploy
       description: |
-        Runs the actions `get`, `try_rollback` and `plan_promotion`, with the same members, rights and answers as `POST /ops`. Jobs should use this route.
+        Runs the actions `get`, `try_rollback`, `plan_promotion` and `plan_deploy`, with the same members, rights and answers as `POST /ops`. Jobs should use this route.
         On AWS it has its own function, so many reads at once do not delay the orders of operators.
       requestBody:
         required: true
@@ -1140,9 +1307,10 @@ paths:
               additionalProperties: true
               required: [action]
               properties:
-                action: { enum: [get, try_rollback, plan_promotion] }
+                action: { enum: [get, try_rollback, plan_promotion, plan_deploy] }
             examples:
               get: { value: { action: get, target_key: default, path: apps/shop.yaml, at: [image, tag] } }
+              plan_deploy: { value: { action: plan_deploy, target_key: default, service: cart, environment: staging, version: v14 } }
       responses:
         "200":
           description: The result of the action. Other members depend on the action.
@@ -1531,21 +1699,31 @@ components:
         plan_again: { type: boolean, description: "Of `try_rollback`: the trial has added the name of an image to the history, so get a new plan." }
         rejection: { type: [string, "null"], description: "Of `try_rollback`: why a round would reject the change." }
         services: { type: array, items: { $ref: "#/components/schemas/PromotedService" }, description: "Of `plan_promotion`, by name." }
-        warnings: { type: array, items: { type: string }, description: "Of `try_rollback`: sentences that a person should read first." }
+        doubts: { type: array, items: { $ref: "#/components/schemas/Doubt" }, description: "Of `try_rollback`: they cause the `rejection`, unless the change has `anyway`." }
+        warnings: { type: array, items: { type: string }, description: "Of `try_rollback`: the doubts that the change has accepted, as sentences." }
         layout_problem: { type: string, description: "Of `plan_promotion`: why the present `muster-services.yaml` is not used." }
-        candidates: { type: array, items: { type: string }, description: "Of `plan_promotion`: what an unknown or ambiguous name may mean." }
+        candidates: { type: array, items: { type: string }, description: "Of `plan_promotion` and `plan_deploy`: what an unknown or ambiguous name may mean, or the images of a service with several." }
+        edits: { type: array, items: { type: object, additionalProperties: true }, description: "Of `plan_deploy`: send them as `change.edits` of a change without `subject_id`." }
       additionalProperties: true
+    Doubt:
+      description: A reason for which an environment may not get what a change says.
+      type: object
+      required: [code, message]
+      properties:
+        code: { enum: [unclear_object, stays_behind, not_compared, empty_tag, ignored_field, overwritten, chart_copy, chart_lock, moving_tag] }
+        message: { type: string }
     PromotedService:
       type: object
       required: [service, state, reason, notes, values, request]
       properties:
         service: { type: string }
         state:
-          enum: [ready, same, missing, unapplied, rolled_back, other_image, refused]
-          description: To promote a service in the state `unapplied`, `rolled_back` or `other_image`, ask again with the member of that name.
+          enum: [ready, same, missing, unapplied, rolled_back, other_image, doubtful, refused]
+          description: To promote a service in the state `unapplied`, `rolled_back` or `other_image`, ask again with the member of that name. For `doubtful`, it is `anyway`.
         reason: { type: [string, "null"], description: Why it has no request. Null for `ready` and `same`. }
         notes: { type: array, items: { type: string }, description: Sentences that a person should read first. }
-        left_behind: { type: integer, description: So many of the notes name something that still differs after the promotion. }
+        left_behind: { type: integer, description: So many of the doubts name something that still differs after the promotion. }
+        doubts: { type: array, items: { $ref: "#/components/schemas/Doubt" }, description: "They stop the service, unless the order has `anyway`." }
         values: { $ref: "#/components/schemas/ChangedValues" }
         request:
           description: Only in the state `ready`. Send it to `POST /requests` with the action `change`.
@@ -1596,6 +1774,12 @@ components:
       format: date-time
     TextOrNull:
       type: [string, "null"]
+    Why:
+      description: The explanation and the message as one sentence for people. Omitted if the state needs no reason. Do not parse it.
+      type: string
+    StepInWords:
+      description: What `step` means, in a sentence for people. Omitted when the batch has ended.
+      type: string
     Explanation:
       description: What `code` means, or `fail_code` while a batch is failing, in a sentence for people. Omitted if there is no code.
       type: string
@@ -1749,6 +1933,11 @@ components:
             if its key has that type and the text fits it. Without `subject_id`, this applies to each edit without `insist`.
           type: array
           items: { type: integer, minimum: 0 }
+        anyway:
+          description: >-
+            Only for the edits of the action `change`. Muster lands them also if an environment may not get them all. Otherwise it
+            rejects such a request with the code `doubtful`.
+          type: boolean
         keep_form:
           description: >-
             As `keep_type`, for a text that looks like a template or like two keys, under a key that may be a version. Muster rejects
@@ -1762,6 +1951,12 @@ components:
           type: array
           maxItems: 1000
           items: { $ref: "#/components/schemas/EntryEdit" }
+        promotion:
+          description: >-
+            Only as the action `plan_promotion` gives it. The changes of one plan and one caller are one promotion. If the source rolls
+            a version back, its change ends with the code `source_rolled_back`.
+          type: object
+          additionalProperties: true
         written_in:
           description: Only as `GET /values/rollback` gives it. For each edit, the commit from which its key gets its text.
           type: array
@@ -1918,6 +2113,54 @@ components:
         proposal_id: { $ref: "#/components/schemas/ProposalId" }
         status: { type: string, enum: [REFUSED] }
     Names: { type: array, items: { type: string } }
+    PartOfPromotion:
+      description: The promotion that it belongs to. Its sender has named the service and the environments.
+      type: object
+      required: [id, service, from, to]
+      properties:
+        id: { type: string }
+        service: { type: string }
+        from: { type: string }
+        to: { type: string }
+    Promotion:
+      type: object
+      required: [promotion_id, from, to, requester, created_at, hash, services]
+      properties:
+        promotion_id: { type: string }
+        from: { type: string }
+        to: { type: string }
+        requester: { type: string }
+        created_at: { type: string, format: date-time }
+        hash:
+          description: Of the services that the caller may decide now. A decision names it.
+          $ref: "#/components/schemas/TextOrNull"
+        services:
+          type: array
+          items: { $ref: "#/components/schemas/ServiceOfPromotion" }
+    ServiceOfPromotion:
+      type: object
+      required: [service, status, why, is_underway, proposal_id, operation_id, reason, values, changes, approvals, may_decide, may_withdraw, holds]
+      properties:
+        service: { type: string }
+        status: { type: string, description: "That of its request, or else of its proposal." }
+        why: { $ref: "#/components/schemas/TextOrNull" }
+        is_underway: { type: boolean, description: It waits for an approval or for its merge. }
+        proposal_id: { $ref: "#/components/schemas/TextOrNull" }
+        operation_id: { $ref: "#/components/schemas/TextOrNull" }
+        reason: { $ref: "#/components/schemas/TextOrNull" }
+        values: { $ref: "#/components/schemas/ChangedValues" }
+        changes: { type: array, items: { type: string }, description: "Only of an open proposal whose `values` do not show all that it changes." }
+        approvals:
+          description: Only of an open proposal.
+          type: [object, "null"]
+          required: [given, needed, approvers]
+          properties:
+            given: { type: integer }
+            needed: { type: integer }
+            approvers: { type: array, items: { type: string } }
+        may_decide: { type: boolean }
+        may_withdraw: { type: boolean }
+        holds: { type: array, items: { type: string }, description: The later requests that hold one of its keys. }
     Proposal:
       type: object
       required:
@@ -1927,6 +2170,7 @@ components:
       properties:
         proposal_id: { $ref: "#/components/schemas/ProposalId" }
         status: { $ref: "#/components/schemas/ProposalStatus" }
+        promotion: { $ref: "#/components/schemas/PartOfPromotion" }
         action: { $ref: "#/components/schemas/Action" }
         subject_id: { $ref: "#/components/schemas/RelationshipId" }
         target_key: { $ref: "#/components/schemas/RelationshipId" }
@@ -1944,6 +2188,8 @@ components:
         expires_at: { $ref: "#/components/schemas/TimeOrNull" }
         duration_s: { type: [integer, "null"] }
         temporary: { type: boolean }
+        afterwards: { $ref: "#/components/schemas/Afterwards", description: Of an open grant. Not in lists. }
+        is_rollback: { type: boolean, description: As for a request. }
         default_role:
           type: string
           description: Of an open grant without a role. The places give a new person this role. Omitted in lists, and if it depends on the files.
@@ -1962,6 +2208,7 @@ components:
             paused_by: { type: string }
             pause_reason: { type: string }
             paused_until: { type: string, format: date-time }
+            warning: { type: string, description: That pause in a sentence. }
         changes:
           description: What the request changes, one line for each file.
           type: array
@@ -1984,6 +2231,7 @@ components:
               properties:
                 attributes: { type: [object, "null"], additionalProperties: true }
                 expires_at: { $ref: "#/components/schemas/TimeOrNull" }
+                afterwards: { $ref: "#/components/schemas/Afterwards", description: If nobody approves the open proposal. Not in lists. }
             - type: "null"
         hash: { type: string, description: SHA-256 of the content. A decision names it. }
         approvers:
@@ -2008,11 +2256,41 @@ components:
         code: { $ref: "#/components/schemas/TextOrNull" }
         explanation: { $ref: "#/components/schemas/Explanation" }
         message: { $ref: "#/components/schemas/TextOrNull" }
+        why: { $ref: "#/components/schemas/Why" }
         operation_id:
           anyOf: [{ $ref: "#/components/schemas/OperationId" }, { type: "null" }]
         may_decide: { type: boolean, description: Muster would accept a decision of this caller now. }
         may_approve: { type: boolean, description: "As `may_decide`, but false while the rules are unconfirmed." }
         may_withdraw: { type: boolean, description: Muster would accept a withdrawal by this caller now. }
+    Afterwards:
+      description: The earlier states of an access that return after a temporary role, one after the other. Omitted if there is none.
+      type: array
+      items:
+        type: object
+        title: ReturningAccess
+        required: [attributes, expires_at]
+        properties:
+          attributes: { type: object, additionalProperties: true }
+          expires_at: { $ref: "#/components/schemas/TimeOrNull" }
+    InheritedValue:
+      description: The value that an environment gets from an earlier file, while the changed file lacks the key. Omitted if the caller may not read it.
+      type: object
+      required: [path, value]
+      properties:
+        path: { type: string }
+        value: { type: string }
+    HandCommit:
+      type: object
+      required: [commit, by, at, partition, target_key, values, value_count, summary]
+      properties:
+        commit: { type: string }
+        by: { type: [string, "null"], description: "Its author. Null: the commit has the values, but an earlier one may have set them." }
+        at: { type: string, format: date-time, description: When Muster found it. }
+        partition: { $ref: "#/components/schemas/PartitionKey" }
+        target_key: { type: string, description: "For `GET /values/history`." }
+        values: { $ref: "#/components/schemas/ChangedValues", description: The first 20. }
+        value_count: { type: integer }
+        summary: { $ref: "#/components/schemas/Summary" }
     Summary:
       description: The values of a change for people, by service and environment. The wording can change, so programs read `values`.
       type: array
@@ -2035,6 +2313,8 @@ components:
           key: { type: string }
           old: { $ref: "#/components/schemas/TextOrNull" }
           new: { $ref: "#/components/schemas/TextOrNull" }
+          old_inherited: { $ref: "#/components/schemas/InheritedValue" }
+          new_inherited: { $ref: "#/components/schemas/InheritedValue" }
           old_since: { type: string, format: date-time, description: Before the change is in a merge request. When Muster merged the old value. }
           declared:
             description: Only if `muster-services.yaml` has the file.
@@ -2172,6 +2452,9 @@ components:
               sequence: { type: [integer, "null"] }
               merge_sha: { $ref: "#/components/schemas/TextOrNull" }
               is_hold: { type: boolean }
+              is_rollback: { type: boolean, description: A held change that has returned to a value which the key had or inherited before. }
+              old_inherited: { $ref: "#/components/schemas/InheritedValue" }
+              new_inherited: { $ref: "#/components/schemas/InheritedValue" }
               applied_value: { description: "Only if the change is applied: its whole value, as the action `get` gives it." }
               apply: { $ref: "#/components/schemas/Apply" }
         next_cursor: { $ref: "#/components/schemas/TextOrNull" }
@@ -2250,6 +2533,7 @@ components:
         is_owner: { type: boolean }
         may_revoke: { type: boolean, description: The caller may revoke an access of `subject`. It does not say whether there is one. }
         roles: { type: array, items: { type: string }, description: "Only with `target`: the roles that the places name, if any." }
+        needs_role: { type: boolean, description: "Only with `target`: the places can write no new entry without a role." }
         may_revoke_others: { type: boolean, description: A rule lets the caller revoke the accesses of some other persons. }
         owners: { $ref: "#/components/schemas/Names", description: The approvers of all rules for the target. Only with `view=review`. }
         access_count: { type: integer, description: Number of accesses in force. Only with `view=review`. }
@@ -2324,6 +2608,7 @@ components:
             target_key: { $ref: "#/components/schemas/RelationshipId" }
             partition: { $ref: "#/components/schemas/PartitionKey" }
             requested_by: { type: string }
+            promotion: { $ref: "#/components/schemas/PartOfPromotion" }
             approval_ref: { $ref: "#/components/schemas/TextOrNull" }
             priority: { type: integer, minimum: 0, maximum: 9 }
             expires_at: { $ref: "#/components/schemas/TimeOrNull" }
@@ -2335,6 +2620,7 @@ components:
               $ref: "#/components/schemas/TextOrNull"
             explanation: { $ref: "#/components/schemas/Explanation" }
             message: { $ref: "#/components/schemas/TextOrNull" }
+            why: { $ref: "#/components/schemas/Why" }
             may_withdraw: { type: boolean, description: The request has not ended and this caller may withdraw it. }
             withdraw_requested: { type: boolean }
             withdraw_requested_at: { $ref: "#/components/schemas/TimeOrNull" }
@@ -2381,7 +2667,7 @@ components:
                   enum: [next_round, batch_before, pipeline, paused, people, target_red, division, failing_batch, forge_away, operator, frozen]
                 reason: { type: string }
                 about_s:
-                  description: Estimated seconds until the merge, from the last batches of the partition; null if there is no estimate.
+                  description: Estimated seconds until the merge, from the last batches of the partition. Null if there is no estimate, also while the running batch is overdue.
                   type: [integer, "null"]
                 paused_by: { type: string, description: "Who has paused the partition, if the pause stops this request." }
                 pause_reason: { type: string }
@@ -2403,6 +2689,9 @@ components:
             failed_in_a_row:
               description: The request has failed in a row of this many failed pipelines, and some of them did not have it. So the CI itself may be the cause. Not in lists.
               type: integer
+            has_later_pass:
+              description: Only of a request that has failed its pipeline. Whether another pipeline of its partition has passed since. Not in lists.
+              type: boolean
             failed_job:
               description: The job that failed when the request was tried alone. Not in lists. Omitted if the forge named no job.
               type: object
@@ -2410,12 +2699,16 @@ components:
               properties:
                 name: { type: string }
                 url: { $ref: "#/components/schemas/TextOrNull" }
+                names_file: { type: boolean, description: "True if an error names a file of the request, or its folder. Otherwise omitted." }
                 lines:
                   description: Its errors about the request's files, or else its last errors, as plain text. At most `log_lines` of the partition.
                   type: array
                   items: { type: string }
             next:
               description: What the requester of a FAILED or REJECTED request can do.
+              type: string
+            next_for_person:
+              description: As `next`, for a person on the web page.
               type: string
             withdrawal:
               description: Result of the wish to withdraw a grant, if its batch decides or has decided about it.
@@ -2432,6 +2725,17 @@ components:
             keeps_hold:
               description: The request is FAILED, and its hold is still in force. Otherwise omitted.
               type: boolean
+            afterwards: { $ref: "#/components/schemas/Afterwards", description: Of a grant. Not in lists. }
+            brings_back:
+              description: Only with `view=withdrawal`, and in the answer to a withdrawal. The replaced changes that Muster sends again instead of this one.
+              type: array
+              items:
+                type: object
+                title: ReplacedChange
+                required: [operation_id, values]
+                properties:
+                  operation_id: { $ref: "#/components/schemas/OperationId" }
+                  values: { $ref: "#/components/schemas/ChangedValues" }
             ends_hold:
               description: Only in the answer to a withdrawal. The request had a hold in force, which ends with it. Otherwise omitted.
               type: boolean
@@ -2497,6 +2801,8 @@ components:
                 commit: { type: string }
                 author: { type: [string, "null"], description: "Its name in Git. Null: the commit has the edit, but an earlier one may have made it." }
                 confirmed: { type: boolean, description: An operator has confirmed the edit with `adopt`. }
+            afterwards: { $ref: "#/components/schemas/Afterwards" }
+            may_end_role: { type: boolean, description: "The caller may send `DELETE /temporary-roles/{operation_id}`. Omitted if false." }
             earlier_break_glass: { type: boolean, description: One of these grants was a break-glass request. Omitted if false. }
             expires_at: { $ref: "#/components/schemas/TimeOrNull" }
             operation_id:
@@ -2556,6 +2862,7 @@ components:
         fail_code:
           description: Why the batch fails. Set when Muster decides this, before the batch is FAILED.
           $ref: "#/components/schemas/TextOrNull"
+        step_in_words: { $ref: "#/components/schemas/StepInWords" }
         fail_cause:
           enum: [content, infrastructure, rejected, null]
         code:
@@ -2563,6 +2870,7 @@ components:
           $ref: "#/components/schemas/TextOrNull"
         explanation: { $ref: "#/components/schemas/Explanation" }
         message: { $ref: "#/components/schemas/TextOrNull" }
+        why: { $ref: "#/components/schemas/Why" }
         created_at: { $ref: "#/components/schemas/Time" }
         updated_at: { $ref: "#/components/schemas/Time" }
         progress_at: { $ref: "#/components/schemas/Time" }
@@ -2590,6 +2898,7 @@ components:
         subject_id: { $ref: "#/components/schemas/RelationshipId" }
         target_key: { $ref: "#/components/schemas/RelationshipId" }
         summary: { $ref: "#/components/schemas/Summary" }
+        is_rollback: { type: boolean, description: As for a request. }
     RequestGroup:
       type: object
       required: [count, requests]
@@ -2674,6 +2983,7 @@ components:
                       batch_id: { $ref: "#/components/schemas/BatchId" }
                       status: { enum: [RUNNING, BLOCKED] }
                       step: { type: string }
+                      step_in_words: { $ref: "#/components/schemas/StepInWords" }
                       age_s: { type: integer }
                       progress_age_s: { type: integer }
                       fail_code: { $ref: "#/components/schemas/TextOrNull" }
@@ -2792,6 +3102,11 @@ components:
         status: { type: integer }
         detail: { type: string }
         conflict: { $ref: "#/components/schemas/Conflict" }
+        code:
+          description: >-
+            Only if the type has several causes that a client may tell apart. `no_rule_for_target`: no rule covers the target, or only rules
+            for operators do. `needs_reason`: send `reason`. `no_earlier_value`: the history has no value for a rollback.
+          type: string
     InvalidRequest:
       allOf:
         - $ref: "#/components/schemas/Problem"

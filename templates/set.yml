@@ -3,10 +3,24 @@ spec:
   inputs:
     url:
       description: Address of `muster serve`, or the output ApiEndpoint of a stack on AWS
+    service:
+      description: The service to deploy, as `muster deploys` names it. It needs `environment` and `version`
+      default: ""
+    environment:
+      description: The environment that gets the version
+      default: ""
+    version:
+      description: A tag, or TAG@DIGEST. GitLab expands variables such as $CI_COMMIT_SHORT_SHA
+      default: ""
+    image_name:
+      description: The image or the chart that gets the version, if the service has several
+      default: ""
     file:
-      description: The files to change, one on each line
+      description: In place of a service, the files to change, one on each line
+      default: ""
     values:
-      description: KEY=VALUE, one on each line. GitLab expands variables such as $CI_COMMIT_SHORT_SHA
+      description: KEY=VALUE, one on each line. GitLab expands variables here too
+      default: ""
     repo:
       description: GROUP/NAME of the repository to change, if Muster has several. The job has no checkout that could decide
       default: ""
@@ -20,6 +34,9 @@ spec:
       description: What the job waits for. `applied` needs a partition that names the check which applies the files
       options: [merged, applied]
       default: merged
+    anyway:
+      description: With `true`, the job sets the values also if Muster doubts that an environment gets them all
+      default: "false"
     timeout:
       description: How long the job waits
       default: 30m
@@ -50,12 +67,17 @@ spec:
   variables:
     GIT_STRATEGY: none
     MUSTER_URL: $[[ inputs.url ]]
+    INPUT_SERVICE: $[[ inputs.service ]]
+    INPUT_ENVIRONMENT: $[[ inputs.environment ]]
+    INPUT_VERSION: $[[ inputs.version ]]
+    INPUT_IMAGE_NAME: $[[ inputs.image_name ]]
     INPUT_FILE: $[[ inputs.file ]]
     INPUT_VALUES: $[[ inputs.values ]]
     INPUT_REPO: $[[ inputs.repo ]]
     INPUT_BRANCH: $[[ inputs.branch ]]
     INPUT_SEQUENCE: $[[ inputs.sequence ]]
     INPUT_UNTIL: $[[ inputs.until ]]
+    INPUT_ANYWAY: $[[ inputs.anyway ]]
     INPUT_TIMEOUT: $[[ inputs.timeout ]]
     INPUT_PROGRAM: $[[ inputs.program ]]
     INPUT_SHA256: $[[ inputs.sha256 ]]
@@ -103,12 +125,15 @@ spec:
       fi
       "$program" --version || fail "The command does not start in this image ($system). It may need another processor or a newer glibc; Alpine has no glibc." \
         "Choose another image, or set the input program to the static binary of 'make package'."
-      printf '%s\n' "$INPUT_FILE" "$INPUT_VALUES" >operands
+      printf '%s\n' "$INPUT_SERVICE" "$INPUT_VERSION" "$INPUT_FILE" "$INPUT_VALUES" >operands
       set --
       while read -r line; do [ -z "$line" ] || set -- "$@" "$line"; done <operands
       set -- -- "$@"
+      [ -z "$INPUT_ENVIRONMENT" ] || set -- "--env=$INPUT_ENVIRONMENT" "$@"
+      [ -z "$INPUT_IMAGE_NAME" ] || set -- "--image=$INPUT_IMAGE_NAME" "$@"
       [ -z "$INPUT_REPO" ] || set -- "--repo=$INPUT_REPO" "$@"
       [ -z "$INPUT_BRANCH" ] || set -- "--branch=$INPUT_BRANCH" "$@"
+      [ "$INPUT_ANYWAY" != true ] || set -- --anyway "$@"
       [ "$INPUT_UNTIL" = merged ] || set -- --applied "$@"
       # A stack with CallersSignInWith=iam takes no token. Without one, the command signs with the job's AWS credentials.
       case $(wget -q -O - "${MUSTER_URL%/}/stack" 2>/dev/null | tr -d ' ' || true) in

@@ -10,11 +10,14 @@ pub mod batches;
 mod behind;
 pub mod caller;
 pub mod deploys;
+pub mod doubts;
 pub mod holds;
 pub mod lists;
 pub mod named;
+pub mod named_deploys;
 pub mod offers;
 pub mod ops;
+pub mod outcomes;
 pub mod pace;
 mod pauses;
 pub mod problems;
@@ -24,7 +27,7 @@ pub mod queue;
 pub mod repositories;
 pub mod requests;
 pub mod reviews;
-pub mod sentences;
+pub mod sent_promotions;
 pub mod values;
 pub mod waits;
 mod why;
@@ -40,7 +43,6 @@ pub use behind::Behind;
 pub use model::decide::settle::job_output::FailedJob;
 pub use pauses::{
     AUDIT_REASON, FailedChange, FailedPipelines, LOST_BATCHES_REASON, LOST_MERGES_REASON, PIPELINE_FAILS, PauseCause, SmallerBatches,
-    series_in_words,
 };
 pub use why::{PendingEffect, Why, WhyAbout, WhyAnswer, WhyFacts, WhyQuestion};
 
@@ -115,6 +117,8 @@ pub struct ActiveBatch {
     /// What `fail_code`, or else `code`, means.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub explanation: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub step_in_words: Option<String>,
     /// The last attempt to make its commit and open its merge request has failed.
     #[serde(default, deserialize_with = "truth", skip_serializing_if = "std::ops::Not::not")]
     pub cannot_open: bool,
@@ -160,6 +164,20 @@ impl Paused {
 
     pub fn reports_fault(&self) -> bool {
         self.cause.is_some_and(PauseCause::is_fault)
+    }
+
+    /// The reason for a fault is for operators: it names commits, pipelines and batches of other callers.
+    #[must_use]
+    pub fn for_requester(&self) -> Self {
+        if !self.reports_fault() {
+            return self.clone();
+        }
+        Self { by: "Muster".to_owned(), reason: "it has found a fault, which an operator must check".to_owned(), ..self.clone() }
+    }
+
+    pub fn in_words(&self, partition: &str) -> String {
+        let end = self.until.as_deref().unwrap_or("an operator resumes it");
+        format!("{} has paused `{partition}` until {end}: {}", self.by, self.reason)
     }
 }
 
@@ -210,7 +228,7 @@ pub struct Waits {
     /// Among the requests of its partition that wait for a batch, holds first, and then by age and priority: 1 is the next.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub position: Option<u64>,
-    /// Why Muster expects to reject the request. There is no estimate then.
+    /// Why Muster expects to reject the request, or the pause that will stop a proposal. There is no estimate then.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub warning: Option<String>,
 }
@@ -220,19 +238,10 @@ impl Waits {
         Self { code: name.to_owned(), reason, about_s, ..Self::default() }
     }
 
-    /// The reason for a fault is for operators: it names commits, pipelines and batches of other callers.
     #[must_use]
     pub fn with_pause(self, pause: &Paused) -> Self {
-        let paused = Self { paused_until: pause.until.clone(), ..self };
-        if pause.is_outage() {
-            // Commands read `paused_by` without an end as a wait for an operator.
-            return paused;
-        }
-        if pause.reports_fault() {
-            let reason = "it has found a fault, which an operator must check".to_owned();
-            return Self { paused_by: Some("Muster".to_owned()), pause_reason: Some(reason), ..paused };
-        }
-        Self { paused_by: Some(pause.by.clone()), pause_reason: Some(pause.reason.clone()), ..paused }
+        let Paused { by, reason, until, .. } = pause.for_requester();
+        Self { paused_by: Some(by), pause_reason: Some(reason), paused_until: until, ..self }
     }
 }
 

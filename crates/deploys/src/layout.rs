@@ -14,12 +14,13 @@ use edits::Format;
 use model::decide::values::environments::{Location, Row};
 use serde::{Deserialize, Serialize};
 
+use crate::file_names::is_chart;
 pub use chain::{Chain, last_with};
 use index::Index;
 pub use parse::{MISNAMED_FILE, Unusable};
 pub use part::Part;
 use pattern::Names;
-pub use propose::{EXAMPLE, propose};
+pub use propose::{EXAMPLE, left_out, may_be_declared, propose};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "Stored")]
@@ -154,6 +155,11 @@ impl ServiceLayout {
         let entries = || numbers.iter().map(|number| &self.entries[*number]);
         let versions = entries().flat_map(|entry| entry.versions.clone()).collect();
         (!numbers.is_empty()).then(|| Declared { versions, format: entries().find_map(|entry| entry.format) })
+    }
+
+    /// Whether the table may need the file. A chart gives its `appVersion` to the empty tags of declared files.
+    pub fn needs(&self, path: &str) -> bool {
+        is_chart(path) || self.declared(path).is_some()
     }
 
     /// `None`: the layout declares no format for the file.

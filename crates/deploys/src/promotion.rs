@@ -8,6 +8,7 @@ mod copy;
 mod declared;
 mod doubts;
 mod files;
+pub mod given;
 mod guessed;
 mod hidden;
 mod layers;
@@ -15,9 +16,11 @@ mod left;
 mod locks;
 mod names;
 mod notes;
+mod objects;
 mod overrides;
 mod pairs;
 mod settings;
+mod source;
 mod trials;
 mod uncompared;
 mod underway;
@@ -28,6 +31,7 @@ pub use copied::Copied;
 pub use copy::{Plan, Planner};
 pub use doubts::{History, hotfix, received, rolled_back, unapplied};
 pub use pairs::{Pair, Selection, Service, select};
+pub use source::{in_source, rolled_back_in_source};
 
 /// The two environments of a promotion. A name without a region means all its regions.
 #[derive(Debug, Clone, Copy)]

@@ -2,6 +2,7 @@
 
 pub(crate) mod adopt_values;
 pub(crate) mod get;
+pub(crate) mod plan_deploy;
 pub(crate) mod plan_promotion;
 pub(crate) mod sequence;
 pub(crate) mod try_rollback;

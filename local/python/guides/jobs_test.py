@@ -25,7 +25,7 @@ from collections.abc import Callable
 from typing import Any
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-FILE = "apps/shop.yaml"
+FILE = "apps/staging/cart.yaml"
 DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 # A shell would run a part of this text, if an input became a part of the script.
 ODD_VALUE = "v1 ' \" ; touch {} #"
@@ -45,6 +45,13 @@ def block(start: str) -> str:
     guide = (ROOT / "docs/guides/DEPLOY_JOBS.md").read_text()
     blocks: list[str] = re.findall(r"^```yaml\n(.*?)^```$", guide, re.MULTILINE | re.DOTALL)
     return next(text for text in blocks if text.startswith(start))
+
+
+def with_edit(job: str, edit: str | None) -> str:
+    """The job of the guide names a service. With an edit, it names the file instead."""
+    if edit is None:
+        return job
+    return re.sub(r"( +)service: .*\n.*\n.*\n", lambda found: f"{found[1]}file: {FILE}\n{found[1]}values: {json.dumps(edit)}\n", job)
 
 
 class Stack(http.server.ThreadingHTTPServer):
@@ -177,8 +184,8 @@ class Site:
     def tag(self) -> str:
         return self.value("image.tag")
 
-    def github_job(self, number: int, edit: str = "image.tag=${{ github.sha }}", more: str = "") -> tuple[int, str, str]:
-        workflow = block("# .github/workflows").replace("image.tag=${{ github.sha }}", json.dumps(edit))
+    def github_job(self, number: int, edit: str | None = None, more: str = "") -> tuple[int, str, str]:
+        workflow = with_edit(block("# .github/workflows"), edit)
         workflow = re.sub(r"- uses: .*", "- uses: actions/checkout@v4\n      - uses: ./", workflow)
         workflow += f"          token: ${{{{ secrets.MUSTER_TOKEN }}}}\n{more}"
         shutil.copy(ROOT / "action.yml", self.app)
@@ -193,8 +200,8 @@ class Site:
         code, printed = self.attempt(self.app, *act, *local, *given, "--env", f"BASH_ENV={self.home}/keep-errors")
         return code, printed + textwrap.indent(errors.read_text(), "step > "), commit
 
-    def gitlab_job(self, number: int, edit: str = "image.tag=$CI_COMMIT_SHORT_SHA", more: str = "") -> tuple[int, str, str]:
-        pipeline = block("# .gitlab-ci.yml").replace("image.tag=$CI_COMMIT_SHORT_SHA", json.dumps(edit))
+    def gitlab_job(self, number: int, edit: str | None = None, more: str = "") -> tuple[int, str, str]:
+        pipeline = with_edit(block("# .gitlab-ci.yml"), edit)
         self.commit("ci/muster-set.yml", (ROOT / "templates/set.yml").read_text() + f"# {number}\n")
         commit = self.commit(".gitlab-ci.yml", f"{pipeline}{more}# {number}\n")
         given = [f"{self.token_variable}={self.token}", f"CI_PIPELINE_IID={number}", "CI_DEFAULT_BRANCH=main"]
@@ -218,6 +225,8 @@ def check_with_server(site: Site, name: str, job: Job, first: int, indent: str) 
     expect(code != 0 and site.tag() == commit, f"{name} refuses a program with another checksum", printed)
     code, printed, _ = job(first + 1, more=f"{indent}repo: acme/unknown\n")
     expect(code != 0 and "--repo takes" in printed and site.tag() == commit, f"{name} refuses an unknown repository", printed)
+    code, printed, _ = job(first + 1, more=f"{indent}image_name: worker\n")
+    expect(code != 0 and "images of cart" in printed and site.tag() == commit, f"{name} refuses an unknown image", printed)
     code, printed, _ = job(first + 1, "image.tag=v2 note=b")
     expect(code != 0 and "its own line" in printed and site.tag() == commit, f"{name} refuses two keys on one line", printed)
     trace = site.home / "trace"

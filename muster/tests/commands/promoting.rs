@@ -1,6 +1,9 @@
 //! `muster deploys` and `muster promote`.
 
+mod app_version;
+mod by_name;
 mod charts;
+mod doubts;
 mod folders;
 mod growth;
 mod holds;
@@ -8,7 +11,10 @@ mod inherited;
 mod layouts;
 mod one_sided;
 mod rendered;
+mod shown;
 mod slips;
+mod sources;
+mod together;
 mod underway;
 
 use std::sync::Arc;
@@ -95,6 +101,12 @@ impl Shop {
     async fn send(&self, person: &str, line: &str) -> String {
         let sent = self.expect(person, &format!("{line} --json"), 0, "").await;
         sent.json()["operation_id"].as_str().expect("an ID").to_owned()
+    }
+
+    /// Returns the ID of the promotion.
+    async fn promotion(&self, person: &str, words: &str) -> String {
+        let sent = self.promote(person, &format!("{words} --yes --json"), 0, "").await;
+        sent.json()["promotion_id"].as_str().expect("an ID").to_owned()
     }
 
     async fn promote(&self, person: &str, words: &str, code: i32, said: &str) -> Done {
@@ -264,7 +276,7 @@ async fn the_version_of_a_database_is_a_setting_and_stays() {
     let shop = Shop::new(&[("staging/cart", production), ("prod/cart", production)]).await;
     shop.expect("olga", &format!("set {} imageTag=v2 postgres.version=pg16 --wait", path("staging/cart")), 0, "").await;
 
-    shop.promote("olga", "cart --yes --wait", 0, "Stays behind: postgres.version is a setting").await;
+    shop.promote("olga", "cart --yes --wait", 0, "Note: postgres.version is a setting").await;
     assert_eq!(shop.text("prod/cart"), "imageTag: v2\npostgres:\n  version: pg14");
 }
 

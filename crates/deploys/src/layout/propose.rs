@@ -1,14 +1,18 @@
 //! Proposes a layout file from the paths, so that a person can correct it. It proposes none if the paths leave too much open.
 
+mod coverage;
+
 use std::collections::{BTreeMap, BTreeSet};
 
+use edits::Format;
 use model::decide::values::environments::{is_region, rows};
 use model::decide::values::stages::stage;
 
 use super::pattern::{ENVIRONMENT, REGION};
-use super::{ServiceLayout, folder_of};
+use super::{ServiceLayout, folder_of, with_stars};
 use crate::file_names::is_kustomization;
 use crate::table::{Known, Table, name_of_file};
+pub use coverage::{left_out, may_be_declared};
 
 /// For a repository that gets no proposal.
 pub const EXAMPLE: &str = "\
@@ -54,6 +58,7 @@ struct OwnFile<'p> {
     /// The names that can tell services apart: its folders. If they tell nothing, also its name without the extension.
     names: Vec<&'p str>,
     rest: &'p str,
+    is_named_by_file: bool,
 }
 
 type Side<'p> = (usize, usize, &'p str);
@@ -70,14 +75,16 @@ struct Shape<'p> {
 impl<'p> OwnFile<'p> {
     fn of(path: &'p str) -> Self {
         let folder = folder_of(path);
-        let is_named_by_file = name_of_file(folder).is_none() && name_of_file(path).is_some();
-        let end = if is_named_by_file { path.rfind('.').unwrap_or(path.len()) } else { folder.len().saturating_sub(1) };
-        Self { path, names: path[..end].split('/').collect(), rest: &path[end..] }
+        let dot = path[folder.len()..].rfind('.').map(|dot| folder.len() + dot);
+        // No tool finds a file without an extension by a fixed name, so the team has chosen that name.
+        let is_named_by_file = dot.is_none() || name_of_file(folder).is_none() && name_of_file(path).is_some();
+        let end = if is_named_by_file { dot.unwrap_or(path.len()) } else { folder.len().saturating_sub(1) };
+        Self { path, names: path[..end].split('/').collect(), rest: &path[end..], is_named_by_file }
     }
 
     fn shape(&self) -> Shape<'p> {
         let around = |name: &&str| name.split_once(MARK).map(|(before, after)| [before.chars().last(), after.chars().next()]);
-        Shape { around_environment: self.names.iter().map(around).collect(), extension: self.rest.strip_prefix('.') }
+        Shape { around_environment: self.names.iter().map(around).collect(), extension: self.is_named_by_file.then_some(self.rest) }
     }
 
     /// The text before or after each [`MARK`], with the position of its name and its own position in that name.
@@ -107,24 +114,31 @@ impl<'p> OwnFile<'p> {
     }
 }
 
-/// `table` is that of the guess, with an outline for each file. `None`: the repository needs no layout. An error says why there is no proposal.
-pub fn propose(table: &Table) -> Result<Option<String>, String> {
+/// `whole` is the table of the guess, with an outline for each file. `None`: the repository needs no layout. An error says why there is no proposal.
+pub fn propose(whole: &Table) -> Result<Option<String>, String> {
+    let table = &Table::new(coverage::without_tests(&whole.known));
     let with_versions: BTreeSet<&str> = table.lines.iter().flat_map(|line| &line.cells).map(|cell| table.key(cell).path.as_str()).collect();
-    if with_versions.len() < 2 {
+    if with_versions.is_empty() || with_versions.union(&coverage::values_of_charts(&table.known)).count() < 2 {
         return Ok(None);
     }
 
     let (environments, own_paths) = own_files(table);
     if environments.len() < 2 {
-        return Err("the paths do not have the usual names of two environments, such as staging and prod".to_owned());
+        let cause = "the files with versions do not have the usual names of two environments in their paths, such as staging and prod";
+        let has_tests = table.known.keys.len() < whole.known.keys.len();
+        return Err(if has_tests { format!("{cause}; the files of tests do not count") } else { cause.to_owned() });
     }
 
     let mut text = format!("{HEADING}environments: [{}]\nservices:\n", environments.join(", "));
     for Files { name, inherited, own } in entries(table, &own_paths)? {
         text += &name.map_or_else(|| "  - files:\n".to_owned(), |name| format!("  - name: {name:?}\n    files:\n"));
+        let needs_format = inherited.iter().chain(&own).any(|path| Format::of(path).is_none());
         for mut files in [inherited, own].map(Vec::from_iter) {
             files.sort_by_key(|path| is_kustomization(path));
             text.extend(files.iter().map(|file| format!("      - {file:?}\n")));
+        }
+        if needs_format {
+            text += "    format: yaml\n";
         }
     }
 
@@ -132,7 +146,10 @@ pub fn propose(table: &Table) -> Result<Option<String>, String> {
     if lines > LINES_MAX {
         return Err(format!("the paths have so many forms that it would need {lines} lines"));
     }
-    let layout = ServiceLayout::parse(&text).map_err(|_| "the paths do not fit its patterns".to_owned())?;
+    let layout = ServiceLayout::parse(&text).map_err(|why| format!("its draft would have a mistake: {why}"))?;
+    if let Some(path) = coverage::declared_test(&layout, &whole.known) {
+        return Err(format!("its patterns would also fit the files of tests, such as {path}"));
+    }
     check(&Table::new(Known { layout: Some(layout), ..table.known.clone() }))?;
     Ok(Some(text))
 }
@@ -149,9 +166,10 @@ fn check(table: &Table) -> Result<(), String> {
         environments.entry(part.service()).or_default().extend(present.map(|chain| &chain.environment));
     }
     // For example, each cluster has its own name in the path.
-    let alone = environments.values().filter(|own| own.len() < 2).count();
-    if alone * 2 > environments.len() {
-        return Err("by their paths, most services would be in only one environment".to_owned());
+    let alone = Vec::from_iter(environments.iter().filter(|(_, own)| own.len() < 2));
+    if alone.len() * 2 > environments.len() {
+        let example = alone.iter().find_map(|(service, own)| Some(format!(", such as {} in {}", service.as_ref()?, own.first()?)));
+        return Err(format!("by their paths, most services would be in only one environment{}", example.unwrap_or_default()));
     }
     Ok(())
 }
@@ -164,19 +182,47 @@ fn own_files(table: &Table) -> (Vec<&str>, BTreeSet<String>) {
     // An environment that only inherits has a file, but no version.
     let names: Vec<(&str, &str)> =
         table.known.outlines.keys().filter(|path| !path.contains(['{', '}', MARK])).map(|path| (path.as_str(), "")).collect();
-    let mut environments = BTreeSet::new();
-    let mut paths = BTreeSet::new();
+    let mut files = Vec::new();
     for (row, environment) in rows(&names) {
         let is_wanted = with_versions.contains(row.path.as_str()) || is_kustomization(&row.path) && folders.contains(folder_of(&row.path));
-        if let Some(environment) = environment.filter(|name| is_wanted && stage(name).is_some()) {
-            environments.insert(environment);
-            paths.insert(row.path);
+        if let Some(environment) = environment.filter(|name| stage(name).is_some()) {
+            files.push(Marked { everywhere: with_stars(&row.path, &[environment]), path: row.path, environment, is_wanted });
         }
     }
+    mark_repeated_names(&mut files);
 
+    let paths: BTreeSet<String> = files.iter().filter(|file| file.is_wanted).map(|file| file.path.clone()).collect();
+    let environments: BTreeSet<&str> = files.iter().filter(|file| paths.contains(&file.path)).map(|file| file.environment).collect();
     let mut environments = Vec::from_iter(environments);
     environments.sort_by_key(|name| stage(name));
     (environments, paths)
+}
+
+/// A file of one environment.
+struct Marked<'t> {
+    /// The guess gives it one [`MARK`].
+    path: String,
+    /// With a mark for each use of the environment's name.
+    everywhere: String,
+    environment: &'t str,
+    is_wanted: bool,
+}
+
+/// `prod/cart/values-prod.yaml` names its environment twice, but `dev/dev-portal/values.yaml` does not. The other environments show that.
+fn mark_repeated_names(files: &mut [Marked<'_>]) {
+    let mut counts = BTreeMap::<String, usize>::new();
+    for file in files.iter() {
+        for path in BTreeSet::from([&file.path, &file.everywhere]) {
+            *counts.entry(path.clone()).or_default() += 1;
+        }
+    }
+
+    let are_names_repeated = files.iter().any(|file| file.path != file.everywhere && counts[&file.everywhere] > 1);
+    for file in files {
+        if are_names_repeated && counts[&file.path] == 1 {
+            file.path.clone_from(&file.everywhere);
+        }
+    }
 }
 
 fn entries(table: &Table, own_paths: &BTreeSet<String>) -> Result<Vec<Files>, String> {
@@ -186,7 +232,12 @@ fn entries(table: &Table, own_paths: &BTreeSet<String>) -> Result<Vec<Files>, St
     }
     let services: BTreeSet<String> = own_paths.iter().filter_map(|path| name_of_service(path)).collect();
 
-    let shared = table.shared_files();
+    let mut shared = table.shared_files();
+    for path in coverage::values_of_charts(&table.known) {
+        if let Some(name) = name_of_file(path) {
+            shared.entry(name).or_default().insert(path);
+        }
+    }
     let mut entries = Vec::<Files>::new();
     let groups = Vec::from_iter(groups.values().map(|group| (group, common_sides(group))));
     for (file, common) in groups.iter().flat_map(|(group, common)| group.iter().map(move |file| (file, common))) {

@@ -121,6 +121,21 @@ fn the_proposal_has_the_guess_with_the_files_that_it_inherits() {
     assert_eq!(propose(&table(None, &texts[..1])), Ok(None));
 }
 
+#[test]
+fn the_proposal_has_the_values_of_a_chart_with_an_empty_tag() {
+    for own in ["charts/cart/values-ENV.yaml", "envs/ENV/cart/values.yaml"] {
+        let [staging, prod] = ["staging", "prod"].map(|name| own.replace("ENV", name));
+        let texts = [
+            ("charts/cart/Chart.yaml", "name: cart\nappVersion: 1.5.0"),
+            ("charts/cart/values.yaml", "image: {repository: a/cart, tag: ''}"),
+            (staging.as_str(), "replicas: 1"),
+            (prod.as_str(), "image: {tag: 1.4.0}"),
+        ];
+        let text = propose(&table(None, &texts)).unwrap().unwrap();
+        assert_eq!(shown(&text, &texts), ["cart staging=(1.5.0) prod=1.4.0"], "{text}");
+    }
+}
+
 const OVERLAID: &str = "environments: [pre, prd]\nservices:\n- name: shop\n  files: [b/kustomization.yaml, b/a.yaml, '{environment}/a.yaml', '{environment}/kustomization.yaml']";
 
 #[test]

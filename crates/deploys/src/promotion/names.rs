@@ -55,7 +55,7 @@ pub(super) fn other_names(version: &Version, files: &Files<'_>, direction: Direc
 }
 
 /// The name that wins among the files of an environment.
-fn name_at(place: &Edit, tag: &FileEdit, paths: &[String], files: &Files<'_>) -> Option<String> {
+pub(super) fn name_at(place: &Edit, tag: &FileEdit, paths: &[String], files: &Files<'_>) -> Option<String> {
     // A whole image has its name in the same text.
     let is_in_text = keys_of(&place.at).last() == Some(&edits::NAME);
     let value_at = |edit: Edit, paths: &[String]| read_last(&FileEdit { path: tag.path.clone(), edit }, paths, files)?.1.in_words();

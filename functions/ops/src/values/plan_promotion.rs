@@ -2,7 +2,7 @@
 
 mod charts;
 mod doubts;
-mod reach;
+pub(super) mod reach;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,10 +17,11 @@ use edits::TextMistake;
 use edits::images::KeyKind;
 use model::decide::values::order::{Mark, Stage};
 use model::files::Kind;
-use model::ids::TargetKey;
+use model::ids::{OperationId, TargetKey};
 use model::input_error::InputError;
+use model::moment::Moment;
 use model::paths::{SERVICES_FILE, is_generated};
-use model::request::{subject, text_mistake};
+use model::request::{PromotionPart, subject, text_mistake};
 use model::rules::Identity;
 use pipeline::contents::{Text, at_paths, texts};
 use pipeline::forge::{At, ForgeResult, ProjectRef};
@@ -37,7 +38,7 @@ use doubts::{Allowed, Doubts};
 use reach::{Reach, Recorded};
 
 /// Reads of the head for one plan.
-const ATTEMPTS: usize = 3;
+pub(super) const ATTEMPTS: usize = 3;
 const NO_SERVICE: &str = "Muster knows no service that you may read; `muster adopt` records those of the branch";
 
 /// What the caller asks for.
@@ -49,11 +50,12 @@ struct Order {
     services: Vec<String>,
     allowed: Allowed,
     anchors: bool,
+    anyway: bool,
 }
 
 impl Order {
     fn of(target: TargetKey, asked: PlanPromotion) -> Answered<Self> {
-        let PlanPromotion { from, to, services, all, unapplied, rolled_back, other_image, anchors, .. } = asked;
+        let PlanPromotion { from, to, services, all, unapplied, rolled_back, other_image, anchors, anyway, .. } = asked;
         for (field, environment) in [("from", &from), ("to", &to)] {
             if environment.is_empty() {
                 return Err(InputError::missing(field, format!("{field} is missing")).into());
@@ -65,7 +67,7 @@ impl Order {
         if all != services.is_empty() {
             return Err(InputError::general("send either services or all").into());
         }
-        Ok(Self { target, from, to, services, allowed: Allowed { unapplied, rolled_back, other_image }, anchors })
+        Ok(Self { target, from, to, services, allowed: Allowed { unapplied, rolled_back, other_image }, anchors, anyway })
     }
 
     fn direction(&self) -> Direction<'_> {
@@ -98,8 +100,11 @@ pub async fn run(relay: &Relay, event: Event, caller: Option<&Identity>) -> Answ
             Attempt::HasOtherLayout => {}
         }
     }
-    let why = format!("Muster has not read the present {SERVICES_FILE}. Try again. If this stays, run `muster adopt`");
-    Ok(refused(NoValue::Unavailable, why))
+    Ok(other_layout())
+}
+
+pub(super) fn other_layout() -> OpsAnswer {
+    refused(NoValue::Unavailable, format!("Muster has not read the present {SERVICES_FILE}. Try again. If this stays, run `muster adopt`"))
 }
 
 enum Attempt {
@@ -177,7 +182,7 @@ async fn plan_at_head(relay: &Relay, order: &Order, reach: &mut Reach<'_>, wante
     };
 
     let at = project.at(&*relay.forge, &head);
-    charts::refuse_without_effect(at, reach, &read.texts, &mut plans).await.map_err(|error| unread(error.into()))?;
+    charts::add_doubts(at, reach, &read.texts, &mut plans).await.map_err(|error| unread(error.into()))?;
 
     let holds: Vec<&Mark> = marks.iter().filter(|mark| mark.is_hold_in_force(&marks)).collect();
     let mut unmerged_holds: Vec<&Mark> = open.iter().copied().filter(|mark| mark.holds).collect();
@@ -192,6 +197,8 @@ async fn plan_at_head(relay: &Relay, order: &Order, reach: &mut Reach<'_>, wante
         allowed: order.allowed,
         histories: BTreeMap::new(),
     };
+    let key = OperationId::new().to_string();
+    let since = present.iter().map(|change| change.merged_at).max().unwrap_or(Moment::EPOCH);
     let mut services = Vec::new();
     for (service, mut plan) in plans {
         let is_only_elsewhere = plan.state == State::Missing && plan.presence == [false; 2];
@@ -199,13 +206,18 @@ async fn plan_at_head(relay: &Relay, order: &Order, reach: &mut Reach<'_>, wante
             continue;
         }
         doubts.raise(&mut plan).await?;
-        services.push(answer(service, plan, &order.target));
+        if !order.anyway {
+            plan.stop_for_doubts();
+        }
+        let sources = plan.values.iter().filter_map(promotion::in_source).collect();
+        let part = PromotionPart { key: key.clone(), service, from: order.from.clone(), to: order.to.clone(), since, sources };
+        services.push(answer(part, plan, &order.target));
     }
     Ok(Attempt::Planned(Promotion { from: order.from.clone(), to: order.to.clone(), commit: head, services, layout_problem }))
 }
 
 /// A caller who may read nothing causes no call of the forge.
-async fn read_reach<'c>(store: &Store, caller: Option<&'c Identity>, target: &TargetKey) -> Answered<Reach<'c>> {
+pub(super) async fn read_reach<'c>(store: &Store, caller: Option<&'c Identity>, target: &TargetKey) -> Answered<Reach<'c>> {
     let why = match Reach::of(store, caller, target).await? {
         Some(reach) if reach.may_read_something() => return Ok(reach),
         Some(_) => NO_SERVICE.to_owned(),
@@ -214,7 +226,7 @@ async fn read_reach<'c>(store: &Store, caller: Option<&'c Identity>, target: &Ta
     Err(Halt::Refused(refused(NoValue::NotFound, why)))
 }
 
-fn unread(error: EffectError) -> Halt {
+pub(super) fn unread(error: EffectError) -> Halt {
     match error {
         EffectError::Forge(error) => Halt::Refused(refused(NoValue::Unavailable, error)),
         EffectError::Store(error) => error.into(),
@@ -222,19 +234,19 @@ fn unread(error: EffectError) -> Halt {
 }
 
 /// A broken layout file may be the reason for which the name is unknown.
-fn unclear(name: &UnclearName, layout_problem: Option<&str>) -> Halt {
+pub(super) fn unclear(name: &UnclearName, layout_problem: Option<&str>) -> Halt {
     let code = if name.is_ambiguous { json!("ambiguous") } else { json!(NoValue::NotFound) };
     let why = [Some(name.in_words().as_str()), layout_problem].into_iter().flatten().collect::<Vec<_>>().join(". ");
     Halt::Refused(OpsAnswer::refused(why, Value::Null).with("code", code).with("candidates", json!(name.candidates)))
 }
 
-struct Read {
+pub(super) struct Read {
     /// Of the paths that exist.
-    texts: BTreeMap<String, Text>,
-    layout_blob_id: Option<String>,
+    pub texts: BTreeMap<String, Text>,
+    pub layout_blob_id: Option<String>,
 }
 
-async fn read_files(at: At<'_>, paths: &BTreeSet<String>) -> ForgeResult<Read> {
+pub(super) async fn read_files(at: At<'_>, paths: &BTreeSet<String>) -> ForgeResult<Read> {
     let mut found = at_paths(at, &Vec::from_iter(paths.iter().map(String::as_str).chain(service_layouts::PATHS))).await?;
     let layout_blob_id = LayoutFile::take(&mut found).map(|file| file.blob_id);
 
@@ -265,11 +277,31 @@ enum Planned {
 fn plans(
     order: &Order,
     reach: &Reach<'_>,
-    mut known: Known,
+    known: Known,
     paths: &BTreeSet<String>,
     read: &BTreeMap<String, Text>,
     open: &[&Mark],
 ) -> Result<Planned, UnclearName> {
+    with_files(reach, reach, known, paths, read, |known, files| {
+        let table = &Table::new(known);
+        let services = promotion::select(table, order.selection(), order.direction())?;
+        let needed = paths_of(&services);
+        if !needed.is_subset(paths) {
+            return Ok(Planned::NeedsFiles(needed));
+        }
+        Ok(Planned::Plans(Planner::new(table, files, order.direction(), open, order.anchors).plans(services)))
+    })
+}
+
+/// Calls `plan` with these files, and with what is known after their reading. `reach` says which files count, and `caller` which values may be shown.
+pub(super) fn with_files<T>(
+    reach: &Reach<'_>,
+    caller: &Reach<'_>,
+    mut known: Known,
+    paths: &BTreeSet<String>,
+    read: &BTreeMap<String, Text>,
+    plan: impl FnOnce(Known, &Files<'_>) -> T,
+) -> T {
     let layouts: BTreeMap<_, _> = reach.partitions.iter().map(|partition| (&partition.key, partition.settings.access_layout())).collect();
     let places: BTreeMap<_, _> = layouts.iter().map(|(key, layout)| (*key, layout.places())).collect();
 
@@ -284,7 +316,7 @@ fn plans(
                 let format = known.layout.as_ref().and_then(|layout| layout.format_of(path));
                 let mut file = File::new(path, text, &places[&partition.key], &partition.settings.secrets, format);
                 file.is_generated = is_generated(path, &partition.settings.generated_paths);
-                file.audience = reach.audience(partition, path);
+                file.audience = caller.audience(partition, path);
                 Ok(file)
             }
         };
@@ -293,17 +325,14 @@ fn plans(
     // A file that the caller may not read may not exist, so it gives no service a part.
     known.read(&paths.iter().filter(|path| reach.partition_of(path).is_some()).cloned().collect(), &files);
 
-    let table = Table::new(known);
-    let services = promotion::select(&table, order.selection(), order.direction())?;
-    let needed = paths_of(&services);
-    if !needed.is_subset(paths) {
-        return Ok(Planned::NeedsFiles(needed));
-    }
-    Ok(Planned::Plans(Planner::new(&table, &files, order.direction(), open, order.anchors).plans(services)))
+    plan(known, &files)
 }
 
-fn answer(service: String, plan: Plan, target: &TargetKey) -> PromotedService {
-    let mut change = json!({ "edits": plan.edits });
+fn answer(part: PromotionPart, plan: Plan, target: &TargetKey) -> PromotedService {
+    let mut change = json!({ "edits": plan.edits, "promotion": part });
+    if plan.splits_image || !plan.doubts.is_empty() {
+        change["anyway"] = json!(true);
+    }
     // The values come from the files of the source. But an empty tag names a version only beside a digest.
     let has_digest =
         plan.edits.iter().any(|file| KeyKind::of_place(&file.edit.at) == KeyKind::Digest && text_mistake(&file.edit).is_none());
@@ -321,11 +350,12 @@ fn answer(service: String, plan: Plan, target: &TargetKey) -> PromotedService {
         change: serde_json::to_string(&edits::AsWritten(&change)).unwrap_or_default(),
     });
     PromotedService {
-        service,
+        service: part.service,
         state: plan.state.into(),
         reason: plan.reason,
-        notes: plan.notes.into_iter().chain(plan.left.iter().map(|sentence| format!("Stays behind: {sentence}."))).collect(),
-        left_behind: plan.left.len(),
+        notes: Vec::from_iter(plan.notes),
+        left_behind: plan.doubts.iter().filter(|doubt| doubt.is_difference()).count(),
+        doubts: plan.doubts,
         values: plan.values.iter().map(Copied::shown).collect(),
         request,
     }

@@ -10,7 +10,7 @@ use crate::screen::Screen;
 
 const TRY_EVERY: Duration = Duration::from_secs(1);
 /// Without `--timeout`, a command gives up after an outage of this length.
-const OUTAGE_MAX: Duration = Duration::from_secs(600);
+pub const OUTAGE_MAX: Duration = Duration::from_secs(600);
 
 /// Ends the waiting at Ctrl-C with this message. The process ignores a later Ctrl-C, so each later long step of a command needs this too.
 pub async fn until_ctrl_c<T>(message: &str, waiting: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {

@@ -1,5 +1,7 @@
 //! `muster set`: gives keys of files new values, or removes them.
 
+mod by_name;
+
 use std::path::Path;
 
 use clap::Args;
@@ -14,13 +16,17 @@ use serde_json::{Value, json};
 use super::assignment::{Assignment, has_json, list_edit, place, text_value, without_value};
 use super::location::Location;
 use super::operands::Reading;
-use super::{Options, dry_run, forms, locks, types, wrong};
+use super::{Options, dry_run, forms, types, wrong};
 use crate::client::Connection;
 use crate::client::failure::Failure;
 use crate::commands::base::repository::Files;
 use crate::screen::Screen;
 
-const FORMS: &str = r"Forms of FILE and KEY:
+const FORMS: &str = r"By the name of a service:
+  muster set shop --env staging 1.4.2 --sequence 812
+  muster set shop --env staging 1.4.2@sha256:4f2a --image shop-worker
+
+Forms of FILE and KEY:
   muster set shop.yaml image.tag=v2 replicas=3 image.digest-
   muster set shop.yaml cart.yaml image.tag=v2 prod.env TAG=v2 VERSION .=2.0
   muster set 'all.yaml#Deployment/shop' \
@@ -32,13 +38,19 @@ const FORMS: &str = r"Forms of FILE and KEY:
 #[derive(Debug, Args)]
 #[command(after_help = FORMS)]
 pub struct Set {
-    /// The file: from the current folder in a checkout of its repository, else from the root of the repository
+    /// The file: from the current folder in a checkout of its repository, else from the root of the repository. With --env: the service
     file: String,
     /// KEY=TEXT sets a text, or a number or a boolean if the key has one. KEY:=JSON sets any JSON, and KEY- removes the key. [+] or [-]
     /// after KEY adds or removes an item of its list. More files can follow, each before its keys; files in a row share their keys. Write
-    /// ./ before a file with = in its path. Muster changes all files or none
+    /// ./ before a file with = in its path. Muster changes all files or none. With --env: the version
     #[arg(required = true, value_name = "KEY=VALUE")]
     words: Vec<String>,
+    /// Give a service its version in this environment; Muster finds the file and the key
+    #[arg(long = "env", value_name = "ENV", conflicts_with_all = ["was", "create", "document", "format"])]
+    environment: Option<String>,
+    /// The image or the chart that gets the version, if the service has several: its name, or its key
+    #[arg(long, value_name = "NAME", requires = "environment")]
+    image: Option<String>,
     /// Change the files only if the key has this value now; with several keys, write KEY=VALUE and repeat the option
     #[arg(long, value_name = "[KEY=]VALUE")]
     was: Vec<String>,
@@ -48,25 +60,35 @@ pub struct Set {
     /// Also change a value with a YAML anchor, or inside one; its aliases then repeat the change
     #[arg(long)]
     anchors: bool,
+    /// Set the values also if an environment may not get them, or if another use of the image stays behind
+    #[arg(long)]
+    anyway: bool,
     #[command(flatten)]
     reading: Reading,
     #[command(flatten)]
     options: Options,
 }
 
-pub async fn set(connection: &Connection, set: Set, screen: &Screen) -> Result<(), Failure> {
-    let location = Location::current().map_err(wrong)?;
-    // A wrong word is reported also if the server does not answer.
-    set.change(&location).map_err(wrong)?;
-    let location = set.options.locate(connection, location).await?;
-    let change = set.change(&location).map_err(wrong)?;
+pub async fn set(connection: &Connection, mut set: Set, screen: &Screen) -> Result<(), Failure> {
+    let mut location = Location::current().map_err(wrong)?;
+    let mut change = if let Some(environment) = set.environment.clone() {
+        Box::pin(by_name::change(connection, &mut set, environment, screen)).await?
+    } else {
+        // A wrong word is reported also if the server does not answer.
+        set.change(&location).map_err(wrong)?;
+        location = set.options.locate(connection, location).await?;
+        set.change(&location).map_err(wrong)?
+    };
+    if let Change::Value(value) = &mut change {
+        value.anyway = set.anyway;
+    }
     change.edits().iter().try_for_each(|file| invisible::check_edit(&file.edit)).map_err(wrong)?;
     let body = set.options.body(&subject::of_edits(change.edits()), members(&change));
     let asked = asked([&change], Patterns::NONE).join("; ");
     let paths = change.writes().paths();
     let files = Files(&paths);
     if !set.options.dry_run {
-        let is_expected = |file: &&FileEdit| !set.create && matches!(file.edit.action, Action::Set(_)) && file.edit.was != Some(None);
+        let is_expected = |file: &&FileEdit| !file.edit.create && matches!(file.edit.action, Action::Set(_)) && file.edit.was != Some(None);
         let expected: Vec<FileEdit> = change.edits().iter().filter(is_expected).cloned().collect();
         let (client, to) = set.options.connect(connection, files, screen).await?;
         forms::check(&client, &to.target, &change).await.map_err(wrong)?;
@@ -74,7 +96,6 @@ pub async fn set(connection: &Connection, set: Set, screen: &Screen) -> Result<(
         if !set.options.sending.wait {
             types::check(&client, &to.target, &change).await?;
         }
-        locks::warnings(&client, &to.target, &change).await.iter().for_each(|warning| screen.progress(warning));
 
         set.options.send(&client, &to, body, &asked, &expected, screen).await?;
         if !set.options.sending.wait && change.edits().iter().any(|file| file.edit.order.is_some()) {
@@ -94,6 +115,9 @@ fn members(change: &Change) -> Value {
         if text_mistake(&file.edit).is_some() && !change.keep_form().contains(&position) {
             members["edits"][position]["insist"] = json!(true);
         }
+    }
+    if change.accepts_doubts() {
+        members["anyway"] = json!(true);
     }
     for (name, positions) in [("keep_type", change.keep_type()), ("keep_form", change.keep_form())] {
         if !positions.is_empty() {
@@ -176,7 +200,8 @@ impl Set {
             return Err(format!("a key and its value need = between them; write {key}=VALUE"));
         }
         if !has_keys && let Some(last) = files.last() {
-            return Err(format!("no key follows {last}; write KEY=TEXT, KEY:=JSON or KEY-, and .=TEXT for a file with one value"));
+            let hint = if Format::of(&self.file).is_none() { ". For the version of a service, add --env" } else { "" };
+            return Err(format!("no key follows {last}; write KEY=TEXT, KEY:=JSON or KEY-, and .=TEXT for a file with one value{hint}"));
         }
         for typed in &self.was {
             expect(&mut edits, typed).map_err(|why| format!("--was {}: {why}", without_value(typed)))?;

@@ -60,11 +60,12 @@ async fn the_guide_to_deploy_jobs_works_and_a_late_job_changes_nothing() {
     let world = World::new().await;
     world.sql(r#"UPDATE merge_partition SET allowed_prefixes = '["apps/"]'"#, ()).await;
     let mut reader = Reader::of(&["DEPLOY_JOBS.md", "ROLLBACK.md"], world).await;
+    assert_eq!(reader.shell("muster adopt --reason setup").await.code, Some(0));
     let build = |number| vec![("COMMIT", "abc"), ("BUILD_NUMBER", number)];
     reader.variables = build("8");
     let ran = reader.follow_up_to("Roll back").await;
     let file = |reader: &Reader| reader.journey.file_on_main("apps/shop.yaml").expect("the file").replace('"', "");
-    let (job, _) = ran.iter().find(|(job, _)| job.contains("$BUILD_NUMBER")).expect("the job");
+    let (job, _) = ran.iter().find(|(job, _)| job.contains("image.tag=$COMMIT")).expect("the job");
     // The workflow was renamed.
     reader.variables = build("1");
     assert_eq!(reader.shell(job).await.code, Some(7));

@@ -4,6 +4,7 @@ mod company;
 mod costly;
 mod document;
 mod harmless;
+mod temporary_roles;
 mod without_rules;
 
 use std::collections::BTreeSet;
@@ -71,6 +72,9 @@ async fn reads(company: &Company, tried: &mut Tried) {
         ("/values", "", "v41", OF_FILE),
         ("/values", "", "\"may_release\":true", "approver holder operator"),
         ("/values/history", file.as_str(), "v40", OF_FILE),
+        ("/values/commits", "", "commits", ALL),
+        ("/accesses", "?target=db", "\"is_partial\"", "employee subject proposer approver holder portal job other-job"),
+        ("/reviews", "?target=db", "\"is_forbidden\"", "employee subject docs proposer approver holder portal job other-job"),
         ("/values/rollback", file.as_str(), "v40", OF_FILE),
         // The approver of other files sees that there is a change, but neither its old nor its new value.
         ("/requests/{id}", hold, hold, "docs approver holder reader operator"),
@@ -101,9 +105,29 @@ async fn writes(company: &Company, tried: &mut Tried) {
     let decisions = format!("/proposals/{}/decisions", company.sent("employee", &access("grant", "ned")).await);
     let decides = async |name: &str| post(name, &decisions, json!({ "verdict": "approve", "hash": "0".repeat(64) })).await.status == 409;
     tried.expect("POST /proposals/{id}/decisions", "owner", decides).await;
+    let mut promoted = change("version", "v2", false);
+    promoted["change"]["promotion"] =
+        json!({ "key": "k", "service": "shop", "from": "a", "to": "b", "since": "2027-01-01T00:00:00Z", "sources": [] });
+    let proposal = format!("/proposals/{}", company.sent("proposer", &promoted).await);
+    let id = company.api.call(&who("proposer"), "GET", &proposal, None).await.body["promotion"]["id"].clone();
+    let promotion = format!("/promotions/{}", id.as_str().expect("an id"));
+    tried
+        .expect("GET /promotions/{id}", "docs proposer approver reader operator", async |name| {
+            company.shows(name, &promotion, "shop").await
+        })
+        .await;
+    let approval = json!({ "verdict": "approve", "hash": "0".repeat(64) });
+    let decides = async |name: &str| post(name, &format!("{promotion}/decisions"), approval.clone()).await.status == 409;
+    tried.expect("POST /promotions/{id}/decisions", "approver", decides).await;
     let removal = json!({ "verdict": "remove", "accesses": [{ "subject_id": "subject", "target_key": "db", "version": 999 }] });
     let reviews = async |name: &str| post(name, "/reviews/decisions", removal.clone()).await.body.to_string().contains("has changed");
     tried.expect("POST /reviews/decisions", "owner", reviews).await;
+
+    // Only a caller with the right learns that this role is not temporary.
+    let role = format!("/temporary-roles/{}", company.grant);
+    let ends_role =
+        async |name: &str| company.api.call(&who(name), "DELETE", &role, None).await.body.to_string().contains("no earlier role");
+    tried.expect("DELETE /temporary-roles/{id}", "owner operator portal", ends_role).await;
 
     let wiki = json!({ "action": "grant", "subject_id": "subject", "target_key": "wiki" });
     for (list, sender, body, expected) in [
@@ -126,6 +150,8 @@ async fn actions(company: &Company, tried: &mut Tried) {
     let promotion = json!({ "action": "plan_promotion", "target_key": "production", "from": "staging", "to": "prod", "all": true });
     // Only a caller who reads a file gets so far.
     tried.expect("plan_promotion", OF_FILE, async |name| company.order(name, &promotion).await.1.contains("no environment")).await;
+    let deploy = json!({ "action": "plan_deploy", "target_key": "production", "service": "a", "environment": "b", "version": "v1" });
+    tried.expect("plan_deploy", OF_FILE, async |name| company.order(name, &deploy).await.1.contains("candidates")).await;
     tried.expect("log", "reader operator", async |name| company.order(name, &json!({ "action": "log" })).await.0 == 200).await;
     // ACTIONS.md: all others are for operators. The unknown member keeps the action from running.
     for action in ops::ACTIONS.iter().map(|(name, _)| *name).chain(["round", "GET /status"]) {

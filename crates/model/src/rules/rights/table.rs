@@ -35,7 +35,7 @@ rights! {
     AskForAccess "send a grant or a revoke" []
         => OperatorWithoutRules | CallerOfRule,
     ReadRequest "read a request, a proposal or an access"
-        ["GET /requests", "GET /requests/{id}", "GET /proposals", "GET /proposals/{id}", "GET /accesses"]
+        ["GET /requests", "GET /requests/{id}", "GET /proposals", "GET /proposals/{id}", "GET /promotions/{id}", "GET /accesses"]
         => Sender | Subject | ApproverOfTarget | ApproverOfProposal | Reader | Operator,
     ReadAccess "read in it what the request has kept of an existing access" []
         => CallerWithoutRules | Subject | AccountOfSubject | ApproverOfTarget | ApproverOfProposal | Reader | Operator,
@@ -53,10 +53,13 @@ rights! {
         => Operator,
     WithdrawProposal "withdraw a proposal" ["DELETE /proposals/{id}"]
         => Sender | Subject | Operator,
-    DecideProposal "approve or deny a proposal of other persons" ["POST /proposals/{id}/decisions"]
+    // Roles have no order, so the earlier one may be the higher one.
+    EndRole "end a temporary role early; for one's own role, one must have sent each grant of it" ["DELETE /temporary-roles/{id}"]
+        => Sender | Owner | Operator,
+    DecideProposal "approve or deny a proposal of other persons" ["POST /proposals/{id}/decisions", "POST /promotions/{id}/decisions"]
         => ApproverOfProposal,
     ReadValue "read a harmless value of a file: now, in its history, or in a request or a proposal"
-        ["get", "try_rollback", "plan_promotion", "GET /values", "GET /values/history", "GET /values/rollback"]
+        ["get", "try_rollback", "plan_promotion", "plan_deploy", "GET /values", "GET /values/history", "GET /values/commits", "GET /values/rollback"]
         => CallerWithoutRules | CallerOfRule | ApproverOfFile | Reader | Operator,
     ReadAnyValue "read there also the other values, except known secrets" []
         => WriterOfFile | ApproverOfFile | Reader | Operator,

@@ -25,7 +25,7 @@ use shared::store::Store;
 const CHANGES_MAX: u32 = 200;
 
 /// What the database has about the readable files of the branch.
-pub(super) struct Recorded {
+pub(in crate::values) struct Recorded {
     pub known: Known,
     /// The newest change of each key, in the order of their paths.
     pub present: Vec<Landed>,
@@ -33,7 +33,7 @@ pub(super) struct Recorded {
     pub layout_problem: Option<String>,
 }
 
-pub(super) struct Reach<'c> {
+pub(in crate::values) struct Reach<'c> {
     /// The partition of the target.
     pub home: Partition,
     /// The open partitions of the branch.

@@ -1,13 +1,14 @@
 //! Proposes `muster-services.yaml` for a checkout, and shows the table that it gives.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::io::Write;
 use std::path::Path;
 
 use deploys::deployed::may_have_keys;
 use deploys::file::{File, Files};
-use deploys::layout::{EXAMPLE, MISNAMED_FILE, ServiceLayout, Unusable, propose};
+use deploys::layout::{EXAMPLE, MISNAMED_FILE, ServiceLayout, Unusable, left_out, may_be_declared, propose};
 use deploys::table::{Known, Line, Table};
+use edits::Format;
 use model::paths::SERVICES_FILE;
 use model::secrets::Patterns;
 use places::Places;
@@ -18,29 +19,43 @@ use crate::screen::{Screen, width};
 
 /// Rows of the table that a person gets to see.
 const ROWS_MAX: usize = 30;
+const FOLDERS_MAX: usize = 10;
 
 /// The files of accesses have no versions, so the proposal need not know the real places.
 fn without_accesses() -> Places {
     Places::of_path_template("access/{target_key}/{subject_id}.json")
 }
 
-/// The table of the files that may have a version.
-fn table(root: &Path, layout: Option<ServiceLayout>) -> Table {
+/// What the files of a checkout say about versions.
+struct Versions {
+    table: Table,
+    /// The files that have nothing but a version. No layout can declare them.
+    bare: Vec<String>,
+}
+
+fn is_bare_version(text: &str) -> bool {
+    let word = text.trim();
+    word.contains(|c: char| c.is_ascii_digit()) && word.chars().all(|c| c.is_ascii_alphanumeric() || "._-+".contains(c))
+}
+
+fn read_versions(root: &Path, layout: Option<ServiceLayout>) -> Versions {
     let places = without_accesses();
     let mut texts = BTreeMap::new();
     if let Ok(checkout) = Checkout::open(root) {
-        let paths = checkout.paths.iter().filter(|path| may_have_keys(&places, layout.as_ref(), path));
+        let paths = checkout.paths.iter().filter(|path| may_have_keys(&places, layout.as_ref(), path) || may_be_declared(path));
         texts.extend(paths.map(|path| (path.clone(), checkout.text(path))));
     }
 
     let mut files = Files::new();
     for (path, text) in &texts {
-        let format = layout.as_ref().and_then(|layout| layout.format_of(path));
+        let declared = layout.as_ref().and_then(|layout| layout.format_of(path));
+        let format = declared.or_else(|| may_be_declared(path).then_some(Format::Yaml));
         files.insert(path, text.as_ref().map(|text| File::new(path, text, &places, Patterns::NONE, format)).map_err(String::clone));
     }
     let mut known = Known { layout, ..Known::default() };
     known.read(&texts.keys().cloned().collect(), &files);
-    Table::new(known)
+    let bare = texts.iter().filter(|(path, text)| may_be_declared(path) && text.as_deref().is_ok_and(is_bare_version));
+    Versions { table: Table::new(known), bare: bare.map(|(path, _)| path.clone()).collect() }
 }
 
 /// Reads the layout file as the server does. `None`: the checkout has none.
@@ -64,11 +79,11 @@ pub fn read_layout(root: &Path) -> Result<Option<ServiceLayout>, String> {
 pub fn offer(root: &Path, agrees: impl FnOnce() -> bool, screen: &Screen) -> Result<bool, Failure> {
     if let Some(layout) = read_layout(root).map_err(|why| Failure::new(Kind::Usage, why))? {
         screen.progress(&format!("\n{SERVICES_FILE} gives this table:"));
-        show(&table(root, Some(layout)), screen);
+        show(&read_versions(root, Some(layout)), screen);
         return Ok(false);
     }
 
-    let text = match propose(&table(root, None)) {
+    let text = match propose(&read_versions(root, None).table) {
         Ok(Some(text)) => text,
         Ok(None) => return Ok(false),
         Err(why) => {
@@ -81,7 +96,7 @@ pub fn offer(root: &Path, agrees: impl FnOnce() -> bool, screen: &Screen) -> Res
     };
     let layout = ServiceLayout::parse(&text).map_err(|why| Failure::new(Kind::No, why))?;
     screen.progress(&format!("\nA proposal for {SERVICES_FILE}:\n\n{text}\nIt gives this table:"));
-    show(&table(root, Some(layout)), screen);
+    show(&read_versions(root, Some(layout)), screen);
     if !agrees() {
         return Ok(false);
     }
@@ -94,7 +109,7 @@ pub fn offer(root: &Path, agrees: impl FnOnce() -> bool, screen: &Screen) -> Res
     Ok(written.is_ok())
 }
 
-fn show(table: &Table, screen: &Screen) {
+fn show(Versions { table, bare }: &Versions, screen: &Screen) {
     let declared: Vec<&Line> = table.lines.iter().filter(|line| line.part.is_some()).collect();
     let widest = declared.iter().take(ROWS_MAX).map(|line| width(&line.service)).max().unwrap_or(0);
     for line in declared.iter().take(ROWS_MAX) {
@@ -115,8 +130,10 @@ fn show(table: &Table, screen: &Screen) {
 
     table.all_warnings().iter().for_each(|warning| screen.progress(&format!("  Warning: {warning}")));
 
-    let others: BTreeSet<&str> = table.lines.iter().filter(|line| line.part.is_none()).map(|line| line.row.path.as_str()).collect();
-    if let Some(first) = others.first() {
-        screen.progress(&format!("  Files with versions that it does not name: {}, such as {first}", others.len()));
+    let mut others = Vec::from_iter(left_out(table, bare));
+    let more = if others.len() > FOLDERS_MAX { format!(", and {} more", others.len() - FOLDERS_MAX) } else { String::new() };
+    others.truncate(FOLDERS_MAX);
+    if !others.is_empty() {
+        screen.progress(&format!("  It leaves out the versions in {}{more}", others.join(", ")));
     }
 }

@@ -60,6 +60,8 @@ async fn the_database_user_of_ops_can_run_every_action() {
     assert_eq!(order(json!({"action": "plan_promotion", "target_key": "new"})).await["outcome"], "done");
     let promotion = order(json!({"action": "plan_promotion", "target_key": "new", "from": "staging", "to": "prod", "all": true})).await;
     assert_eq!(promotion["services"][0]["state"], "ready");
+    let deploy = json!({"action": "plan_deploy", "target_key": "new", "service": "cart", "environment": "prod", "version": "v3"});
+    assert_eq!(order(deploy).await["edits"][0]["path"], "access/prod/cart.yaml");
     assert_eq!(order(json!({"action": "adopt", "target_key": "new"})).await["after"]["adopted"], 1);
     all.journey.forge.git(&["branch", "next", "main"]).expect("a second branch");
     order(json!({"action": "set_partition", "partition": "next", "project": "acme/access", "target_branch": "next",
