@@ -306,8 +306,8 @@ pub async fn reconcile(store: &Store, batch: &Batch, merge_sha: String, missing:
 
 /// Explains a verdict to a person, with its evidence.
 fn explain(words: ForgeWords, code: &str, facts: Option<&MrFacts>, said: Option<&str>) -> String {
-    let Some(facts) = facts else { return format!("{code}: the batch has no {}", words.merge_request) };
-    let mut text = format!("{code}: {}", facts.url);
+    let Some(facts) = facts else { return format!("the batch has no {}", words.merge_request) };
+    let mut text = facts.url.clone();
     match code {
         TARGET_REWRITTEN => text += ", a force-push removed the batch's start commit from the target branch",
         TARGET_CHANGED => text += &format!(", its target branch was changed to {}", facts.target_branch),

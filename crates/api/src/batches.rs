@@ -33,6 +33,12 @@ pub struct BatchAnswer {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub explanation: Option<String>,
     pub message: Option<String>,
+    /// `explanation` and `message` as one sentence.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub why: Option<String>,
+    /// Until it has ended.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub step_in_words: Option<String>,
     pub created_at: String,
     pub updated_at: String,
     pub progress_at: String,
@@ -61,6 +67,8 @@ pub struct Member {
     /// Of a change: its first values by service and environment.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub summary: Vec<SummaryLine>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_rollback: bool,
 }
 
 #[derive(Debug, Serialize, Deserialize)]

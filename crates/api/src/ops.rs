@@ -61,6 +61,9 @@ pub struct Refusal {
     /// Everything that prevents `set_rules`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub obstacles: Option<Vec<String>>,
+    /// Why the names of a link look like two persons. `is_one_person` overrules it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub doubt: Option<String>,
 }
 
 /// The ids of a list, as an answer has them.

@@ -43,11 +43,6 @@ impl SmallerBatches {
     }
 }
 
-/// For a request that has failed in a row of this many pipelines, some of which did not have it.
-pub fn series_in_words(count: u64) -> String {
-    format!("{count} pipelines have failed in a row, some without this request, so the CI itself may be the cause")
-}
-
 /// A change that became FAILED before Muster knew that the pipeline fails for everybody. It stays so, because its job has reported that.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FailedChange {

@@ -1,5 +1,6 @@
 //! The body of a refusal, in the format of RFC 9457.
 
+pub use model::codes::RefusalCode;
 use model::input_error::InputError;
 pub use model::input_error::MistakeCode;
 use model::state::{AccessStatus, ProposalStatus};
@@ -44,6 +45,8 @@ pub fn input_errors(sentences: &[String], mistakes: &Value) -> Vec<InputError> {
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Facts {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub code: Option<RefusalCode>,
     /// The request that is in the way.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub operation_id: Option<String>,

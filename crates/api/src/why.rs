@@ -45,11 +45,10 @@ pub struct Why {
     /// The changes of a request in words, one line for each file.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub changes: Vec<String>,
-    /// `None`: the server is an older one, so a reader has only `reason` and `next`.
     pub facts: Option<WhyFacts>,
 }
 
-/// What a program needs besides the code to say [`Why`] in its own words. The code decides which members are set.
+/// The facts of [`Why`] for a program. The code decides which members are set.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct WhyFacts {

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-/// A stored refusal is only a text, in which the command finds the advice again. So each message takes these words from here.
+/// Muster stores a refusal, and does not know who will read it. So an advice names the member of the API and the option of the command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Advice {
     NamePath,
@@ -15,7 +15,6 @@ pub enum Advice {
     ConfirmNumber,
     Unset,
     SubmitWhole,
-    OtherFormat,
     Insist,
     SendText,
     SendNumber,
@@ -26,24 +25,24 @@ pub enum Advice {
 
 impl fmt::Display for Advice {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::NamePath => "name that file as \"path\"",
-            Self::ConfirmNewKey => "send \"was\": null",
-            Self::Create => "send \"create\"",
-            Self::NameFormat => "send \"format\"",
-            Self::NameDocument => "send \"document\"",
-            Self::AllowAnchors => "send \"anchors\"",
-            Self::ConfirmBlock => "only if \"was\" contains",
-            Self::ConfirmNumber => "the number with \"was\"",
-            Self::Unset => "with \"unset\"",
-            Self::SubmitWhole => "submit it whole",
-            Self::OtherFormat => "not of the form NAME=VALUE",
-            Self::Insist => "send \"insist\": true",
-            Self::SendText => "send a JSON string",
-            Self::SendNumber => "send a JSON number",
-            Self::SendBoolean => "send a JSON boolean",
-            Self::NameOneStep => "name it as one step of \"at\"",
-            Self::EditList => "send \"add\" or \"remove\"",
-        })
+        let (of_api, of_command) = match self {
+            Self::NamePath => ("name that file as \"path\"", "write ./ before it"),
+            Self::ConfirmNewKey => ("send \"was\": null", "--was KEY:=null"),
+            Self::Create => ("send \"create\"", "--create"),
+            Self::NameFormat => ("send \"format\"", "--format"),
+            Self::NameDocument => ("send \"document\"", "--document"),
+            Self::AllowAnchors => ("send \"anchors\": \"all\"", "--anchors"),
+            Self::ConfirmBlock => ("\"was\"", "--was KEY:=JSON"),
+            Self::ConfirmNumber => ("the number with \"was\"", "--was OLD"),
+            Self::Unset => ("with \"unset\"", "KEY-"),
+            Self::SubmitWhole => ("submit it whole", "muster submit"),
+            Self::Insist => ("send \"insist\": true", "KEY:='\"TEXT\"'"),
+            Self::SendText => ("send a JSON string", "KEY=TEXT"),
+            Self::SendNumber => ("send a JSON number", "KEY:=NUMBER"),
+            Self::SendBoolean => ("send a JSON boolean", "KEY:=true or KEY:=false"),
+            Self::NameOneStep => ("name it as one step of \"at\"", "keep its double quotes, as in '\"a.b\"=TEXT'"),
+            Self::EditList => ("send \"add\" or \"remove\"", "'KEY[+]=TEXT' or 'KEY[-]=TEXT'"),
+        };
+        write!(f, "{of_api} (command line: {of_command})")
     }
 }

@@ -66,7 +66,7 @@ pub enum Cause {
     #[error("the edit needs {expected} there, but the file has {found}")]
     WrongType { expected: &'static str, found: &'static str },
     #[error(
-        "a YAML anchor (\"&\", \"*\") repeats this part in another place, which would also change; edit the file by hand, or name the place with the anchor and {}: \"all\"",
+        "a YAML anchor (\"&\", \"*\") repeats this part in another place, which would also change; edit the file by hand, or name the place with the anchor and {}",
         Advice::AllowAnchors
     )]
     Shared,
@@ -80,9 +80,9 @@ pub enum Cause {
     Absent { what: String },
     #[error("\"at\" selects the item by {key:?}, which the edit changes; select it by another key, or remove the item and add it")]
     Selector { key: String },
-    #[error("the place has {found}; \"set\" replaces it {} its whole content", Advice::ConfirmBlock)]
+    #[error("the place has {found}; \"set\" replaces it only if {} contains its whole content", Advice::ConfirmBlock)]
     WholeBlock { found: &'static str },
-    #[error("the value is {found}, not {expected} as \"was\" says")]
+    #[error("the value is {found}, not {expected} as the request expects")]
     Changed { found: String, expected: String },
     #[error("the value is {found}, not {expected} as when the rollback was planned; roll back again")]
     ChangedSincePlan { found: String, expected: String },

@@ -22,7 +22,10 @@ pub(crate) fn read(text: &str, is_dockerfile: bool) -> Result<Tree, String> {
     let behind = |at: usize, skipped: &dyn Fn(char) -> bool| text.len() - text[at..].trim_start_matches(skipped).len();
     let mut mark = source.skip(0);
     while mark < text.len() {
-        let wrong = || format!("line {} is {}", text[..mark].matches('\n').count() + 1, Advice::OtherFormat);
+        let wrong = || {
+            let line = text[..mark].matches('\n').count() + 1;
+            format!("line {line} is not of the form NAME=VALUE; for a file with another format, {}", Advice::NameFormat)
+        };
         let word = text[mark..source.line_stop(mark)].split_once([' ', '\t']).map_or("", |(word, _)| word);
         let has_keyword = word.eq_ignore_ascii_case(if is_dockerfile { "arg" } else { "export" });
         let mut at = if has_keyword { mark + word.len() } else { mark };

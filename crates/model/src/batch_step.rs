@@ -4,6 +4,8 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use crate::forge_words::ForgeWords;
+
 macro_rules! steps {
     (
         with_time_limits { $($(#[$limited_doc:meta])* $limited:ident = $limited_name:literal,)+ }
@@ -104,6 +106,39 @@ steps! {
 }
 
 impl BatchStep {
+    pub fn in_words(&self, forge: ForgeWords) -> String {
+        let words = match self {
+            Self::Claimed => "its changes are being prepared",
+            Self::Rendered => "its commit is being made",
+            Self::MergeRequestOpened => &format!("its {} is open", forge.merge_request),
+            Self::Armed => "it merges when its pipeline passes",
+            Self::BranchOutdated | Self::UpdatingBranch => "its branch is being brought up to date",
+            Self::HeadAccepted => "its branch has a new commit, which needs a pipeline",
+            Self::Failing => "Muster is closing the batch",
+            Self::Blocked => "it waits for an operator",
+            Self::Unblocked => "an operator has unblocked it",
+            Self::Merging => &format!("Muster waits for the result of a merge on {}", forge.name),
+            Self::HeldByForge => "its checks have passed, but the forge does not allow the merge",
+            Self::MergeRefused => "the forge refuses its merge, and Muster tries again",
+            Self::ConflictSuspected => "it may conflict with the target branch",
+            Self::WaitsForTarget => "it waits until the target branch is repaired",
+            Self::WaitsForPeople => "it waits for its reviewers",
+            step if step.waits_for_people() => "it waits for an approval",
+            Self::Merged => "it is merged",
+            Self::Closed => &format!("its {} is closed", forge.merge_request),
+            Self::PipelineAbsent => "its pipeline has not started",
+            Self::PipelineUnderway => "its pipeline is running",
+            // A batch also has this step if no check is required, and then no pipeline may have run.
+            Self::PipelinePassed => "no check is pending",
+            Self::PipelineFailed => "its pipeline failed",
+            Self::PipelineCanceled => "its pipeline was cancelled",
+            Self::PipelineSkipped => "its pipeline was skipped",
+            Self::PipelineManual => "its pipeline waits for a manual job",
+            other => return other.name().replace('_', " "),
+        };
+        words.to_owned()
+    }
+
     /// Whether the merge request needs an approval or another action of people.
     pub const fn waits_for_people(&self) -> bool {
         matches!(

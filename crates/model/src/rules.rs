@@ -29,7 +29,7 @@ pub use gitea::gitea_warnings;
 pub use groups::{Group, are_enough, group_name};
 pub use groups::{group_key, member_of};
 pub use identity::{Callers, Identity, Kind};
-pub use judge::{JudgedRequest, Mismatch};
+pub use judge::{Denial, JudgedRequest, Mismatch};
 pub use keys::KeyPattern;
 pub use missed_files::{Missed, folders_to_compare, missed_files};
 pub use pattern::Pattern;

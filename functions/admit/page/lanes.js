@@ -3,9 +3,8 @@
 import { backlogLine } from "muster/apply.js";
 import { ago, between, duration, element, link, linked, time } from "muster/elements.js";
 import { pauseOrResume } from "muster/orders.js";
-import { reasonOf } from "muster/reasons.js";
 import { firstLine, pathsOf } from "muster/titles.js";
-import { capitalized, counted, forgeWords, mergeRequestLink, sentence, state, stepInWords } from "muster/words.js";
+import { capitalized, counted, forgeWords, mergeRequestLink, sentence, state } from "muster/words.js";
 
 /** @import { ActiveBatch, Lane, MergeRequest, Partition, Request, RequestGroup } from "muster/answers.js" */
 /** @import { Part } from "muster/elements.js" */
@@ -80,9 +79,7 @@ function expectedEnd(batch, usual) {
 
 /** @param {ActiveBatch} batch @param {Lane["running"]} running */
 function runningBatch(batch, running) {
-  const step = batch.fail_code
-    ? `it is being withdrawn, because ${batch.explanation ?? batch.fail_code}`
-    : stepInWords(batch.step, batch.merge_request);
+  const step = [batch.step_in_words, batch.fail_code && (batch.explanation ?? batch.fail_code)].filter(Boolean).join(": ");
   const colour = batch.fail_code || batch.status === "BLOCKED" || batch.step.includes("failed") ? "bad" : "run";
   return element("div", { class: `batch is-${colour}` }, batchHead(batch, running?.members.count ?? 0),
     running && groupList(running.members, `#/batch/${batch.batch_id}`),
@@ -134,7 +131,7 @@ function stops({ paused, frozen, active_batch: batch, revokes, target_branch }, 
       paused.by === HIDDEN_OPERATOR ? "." : [": ", linked(paused.reason)]),
     frozen && notice("", `The freeze ends by itself on ${frozen.until_local}.`,
       "Only an operator can end it earlier. Revokes, returns to an earlier role and the holds of an incident still merge."),
-    isBlocked && notice("bad", `An operator must check batch ${batch.batch_id}.`, reasonOf(batch)),
+    isBlocked && notice("bad", `An operator must check batch ${batch.batch_id}.`, sentence(batch.explanation ?? batch.code ?? "")),
     batch && awaitsReview(batch) && notice("", `A reviewer must act on the ${forgeWords(batch.merge_request).noun}.`,
       note ? sentence(note) : "It lacks an approval, or has an open thread.", " Open ", mergeRequestLink(batch.merge_request), "."),
     batch?.step === "waits_for_target" && notice("bad", `A developer must repair the branch ${target_branch}.`, "Its own pipeline fails."),

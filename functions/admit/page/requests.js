@@ -1,5 +1,6 @@
 // Requests and batches, each with its own page.
 
+import { afterwardsInWords } from "muster/accesses.js";
 import { read } from "muster/api.js";
 import { applyInWords } from "muster/apply.js";
 import { arrow, changeFacts, changeList, code, ownChanges, valueList } from "muster/changes.js";
@@ -12,7 +13,7 @@ import { personLink, repositoryOf, requestLink, targetLink, titleOf } from "must
 import { historyAddress } from "muster/values.js";
 import { withdrawRequest } from "muster/withdraw.js";
 import { ACCESS_NOW, attributesInWords, BATCH_STATES, breakGlass, capitalized, counted, forgeWords, label, mergeRequestLink, OUTCOMES,
-  REQUEST_STATES, stepInWords } from "muster/words.js";
+  REQUEST_STATES } from "muster/words.js";
 
 /** @import { Batch, Member, Request } from "muster/answers.js" */
 /** @import { Part } from "muster/elements.js" */
@@ -88,7 +89,7 @@ export async function batchView(id) {
   ]);
   const moments = timeline([
     [batch.created_at, `Started with ${counted(batch.member_count, "request")}`, "run"],
-    [isActive && batch.progress_at, `Now ${stepInWords(batch.step, batch.merge_request)}`, colour],
+    [isActive && batch.progress_at, `Now ${batch.step_in_words}`, colour],
     [batch.settled_at, capitalized(text), colour],
     [batch.late_merged_at, "Merged after it had failed", "good"],
   ]);
@@ -113,9 +114,11 @@ function valueFacts({ values = [], changes = [], status, target_key }) {
   const isListed = values.length < VALUES_MAX && values.every((value) => value.new !== null);
   if (values.length > 1) return [["Values", valueList(values)], ["Changes", isListed ? null : changeList(changes)]];
   const [value] = values;
+  const inherited = value.old_inherited ?? value.new_inherited;
   return [
     ["File", status === "MERGED" ? link(historyAddress({ ...value, target_key }), value.path) : value.path],
-    ["Key", value.key && code(value.key)], ["Value", arrow(value)], ["Old value merged", value.old_since && ago(value.old_since)],
+    ["Key", value.key && code(value.key)], ["Value", arrow(value)], ["Inherited from", inherited?.path],
+    ["Old value merged", !value.old_inherited && value.old_since && ago(value.old_since)],
   ];
 }
 
@@ -125,6 +128,7 @@ function askedFacts(request) {
   return [
     ["Person", personLink(request.subject_id)], ["Target", targetLink(request.target_key)],
     ["Role", attributesInWords(request.attributes)], ["Ends", time(request.expires_at)],
+    ["Then", request.afterwards && afterwardsInWords(request.afterwards)],
     ["Access now", request.binding && (ACCESS_NOW[request.binding.status] ?? request.binding.status)],
     ["Changes", changeList(ownChanges(request.changes ?? []))],
   ];
@@ -168,7 +172,7 @@ export async function requestView(id) {
   const moments = timeline([
     [request.created_at, "Requested", "run"],
     [batch?.created_at, ["Taken into ", link(`#/batch/${request.batch_id}`, `batch ${request.batch_id}`)], "run"],
-    [request.status === "IN_BATCH" && batch?.progress_at, `Now ${stepInWords(batch?.step ?? "", request.merge_request)}`, "run"],
+    [request.status === "IN_BATCH" && batch?.progress_at, `Now ${batch?.step_in_words ?? "it has ended"}`, "run"],
     [request.withdraw_requested_at, "The requester asked to withdraw it", "wait"],
     [request.status === "FAILED" && !request.settled_at && batch?.settled_at, "Failed", colour],
     [request.settled_at, capitalized(text), colour],

@@ -51,39 +51,10 @@ export const BATCH_STATES = {
   FAILED: ["failed", "bad"],
 };
 
-/** @type {Record<string, string>} */
-const STEPS = {
-  claimed: "its changes are being prepared",
-  rendered: "its commit is being made",
-  merge_request_opened: "its merge request is open",
-  armed: "it merges when its pipeline passes",
-  failing: "it is being withdrawn",
-  blocked: "it waits for an operator",
-  unblocked: "an operator has unblocked it",
-  merging: "Muster waits for the result of a merge",
-  held_by_forge: "its checks have passed, but the forge does not allow the merge",
-  merge_refused: "the forge refuses its merge, and Muster tries again",
-  branch_outdated: "its branch is being brought up to date",
-  updating_branch: "its branch is being brought up to date",
-  head_accepted: "its branch has a new commit, which needs a pipeline",
-  conflict_suspected: "it may conflict with the target branch",
-  waits_for_target: "it waits until the target branch is repaired",
-  waits_for_people: "it waits for its reviewers",
-  merged: "it is merged",
-  closed: "its merge request is closed",
-  pipeline_absent: "its pipeline has not started",
-  pipeline_underway: "its pipeline is running",
-  pipeline_passed: "no check is pending",
-  pipeline_failed: "its pipeline failed",
-  pipeline_canceled: "its pipeline was cancelled",
-  pipeline_skipped: "its pipeline was skipped",
-  pipeline_manual: "its pipeline waits for a manual job",
-};
-
 /** @type {Record<string, [string, string]>} */
 export const OUTCOMES = {
   merged: ["merged", "good"],
-  requeued: ["waits again", "wait"],
+  requeued: ["sent back to the queue", "none"],
   rejected: ["rejected", "bad"],
   failed: ["failed", "bad"],
   withdrawn: ["withdrawn", "none"],
@@ -192,16 +163,6 @@ export function approversInWords(needed, approvers) {
 export function forgeWords(mergeRequest) {
   const isPull = /\/pulls?\/\d+$/.test(mergeRequest?.url ?? "");
   return isPull ? { noun: "pull request", title: "Pull request", sign: "#" } : { noun: "merge request", title: "Merge request", sign: "!" };
-}
-
-/**
- * @param {string} step
- * @param {MergeRequest | null} mergeRequest
- * @returns {string}
- */
-export function stepInWords(step, mergeRequest) {
-  if (step.startsWith("waits_for_approval")) return "it waits for an approval";
-  return STEPS[step]?.replace("merge request", forgeWords(mergeRequest).noun) ?? step.replaceAll("_", " ");
 }
 
 /**

@@ -92,14 +92,14 @@ async fn a_text_that_does_not_get_the_expected_type_is_refused() {
     let outside = tempfile::tempdir().expect("a folder");
     let set = async |words: &[&str]| run_in(outside.path(), &[&["--url", &server.url, "set", SHOP], words].concat()).await;
 
-    assert_fails(&set(&["replicas=three"]).await, 1, "is a text; send a JSON number (on the command line: write KEY:=NUMBER)");
+    assert_fails(&set(&["replicas=three"]).await, 1, "is a text; send a JSON number (command line: KEY:=NUMBER)");
     assert_fails(&set(&["enabled=yes", "--sequence", "1", "--json"]).await, 1, "the value is a boolean");
     assert_eq!(journey.world.count("operation").await, 0);
 
     let clean = set(&["port=080", "replicas=03", "workerCount=many", "--wait"]).await;
     assert!(clean.code == Some(0) && !clean.err.contains("Warning"), "{clean:?}");
     assert_fails(&set(&["zip=01234"]).await, 1, "the new value begins with 0 or +, so you may mean a number or a text");
-    assert_fails(&set(&["threads=3"]).await, 1, "(on the command line: write KEY:='\"TEXT\"'; write KEY:=NUMBER)");
+    assert_fails(&set(&["threads=3"]).await, 1, "KEY:=NUMBER); for a text, send \"insist\": true (command line: KEY:='\"TEXT\"')");
     assert_eq!(set(&[r#"zip:="01234""#, "--wait"]).await.code, Some(0));
     assert_eq!(set(&["threads:=3", "--wait"]).await.code, Some(0));
     let after = "replicas: 3\nenabled: false\nport: 80\nzip: \"01234\"\nworkerCount: many\nthreads: 3";
@@ -192,7 +192,7 @@ async fn set_shows_its_diff_and_explains_wrong_input_without_a_server() {
         (&["eu/shop.yaml", "tag=v2"], 1, "is a symbolic link"),
         (&["chart.yaml", "tag=v2"], 1, "line 2 is part of a template"),
         (&["shop.yaml", "g++:=12"], 0, "would be added: apps/production/shop.yaml: g++"),
-        (&["shop.yaml", "tag+=a"], 1, "write 'KEY[+]=TEXT'"),
+        (&["shop.yaml", "tag+=a"], 1, "command line: 'KEY[+]=TEXT'"),
         (&["shop.yaml", "all[+]=a", "all[-]=a"], 2, "set twice"),
         (&["shop.yaml", "all[+]=a", "--was", "b"], 2, "cannot have a condition"),
         (&["shop.yaml", "tag=v2", "--was", "v0"], 1, "the value is v1, not v0"),

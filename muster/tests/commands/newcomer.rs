@@ -83,7 +83,7 @@ async fn set_names_a_pause_and_a_wrong_file_or_key(demo: &Demo) {
     demo.until_idle().await;
     let why = said(demo, "muster why $(muster list -n 1 --subject apps/shop.yaml:image.tga | cut -f1)").await;
     assert!(
-        why.contains("but there is \"tag\"; correct the key") && why.contains("add --create") && !why.contains("edit_refused"),
+        why.contains("but there is \"tag\"; correct the key") && why.contains("command line: --create") && !why.contains("edit_refused"),
         "{why}"
     );
 }

@@ -122,27 +122,23 @@ async fn a_wrong_edit_is_refused_with_the_option_that_helps() {
         (TWO, "a.yaml image.tag=v2", "with the number of one, counted from 0, or with its kind and name: App/kiosk, App/"),
         (TWO, "a.yaml image.tag=v2 --document App/kisok", "0 documents of the file are"),
         (TWO, "a.yaml image.tag=v2 --document App", "2 documents of the file are"),
-        (TWO, "a.yaml image.tag-", "add --document"),
+        (TWO, "a.yaml image.tag-", "command line: --document"),
         ("image: ${IMAGE:-k:v1}\n", "a.yaml image.|tag=v2", "has no tag"),
         ("run: start k:v1 --fast\n", "a.yaml run.|tag=v2", "has no tag"),
         ("url: http://k:80\n", "a.yaml url.|tag=v2", "has no tag"),
         ("image: k:v1\n", "a.yaml image=v2", "its tag is image.|tag"),
-        ("image: k:v1\ndigest: sha256:aa\n", "a.yaml image=k:v2", "remove it with KEY-"),
-        ("version: v1\ndigest: sha256:aa\n", "a.yaml version=v2", "remove it with KEY-"),
-        (
-            "labels: {app.io/version: v1}\n",
-            "a.yaml labels.app.io/version=v2 --create",
-            "\"app.io/version\" (on the command line: keep its double quotes",
-        ),
+        ("image: k:v1\ndigest: sha256:aa\n", "a.yaml image=k:v2", "(command line: KEY-)"),
+        ("version: v1\ndigest: sha256:aa\n", "a.yaml version=v2", "(command line: KEY-)"),
+        ("labels: {app.io/version: v1}\n", "a.yaml labels.app.io/version=v2 --create", "(command line: keep its double quotes"),
         (TWO, "a.yaml#App/ image.tag=v2", "is empty"),
         (TWO, "a.yaml#kiosk metadata.name=other", "selects its document"),
         (
             "image: {tag: v1}\n",
             "a.yaml image.tga=v2",
-            "but there is \"tag\"; correct the key, or send \"create\" if it is right (on the command line: add --create)",
+            "but there is \"tag\"; correct the key, or send \"create\" (command line: --create) if it is right",
         ),
-        ("tag: v1\n", "a.yaml apps/env=prod/v.yaml tag=v2", "for a file, write ./ before it"),
-        ("tag: v1\n", "a.yaml apps/env=prod/v.yaml tag=v2 --create", "add --was KEY:=null"),
+        ("tag: v1\n", "a.yaml apps/env=prod/v.yaml tag=v2", "command line: write ./ before it"),
+        ("tag: v1\n", "a.yaml apps/env=prod/v.yaml tag=v2 --create", "command line: --was KEY:=null"),
         ("tag: v1\n", "a.yaml apps/v1.2/env=prod/v.yaml#Job/b tag=v2 --create", "looks like the path"),
         ("tag: v1\n", "a.yaml tag=v2 apps/env=prod/.env TAG=v2 --create", "looks like the path"),
         ("tag: v1\n", "values apps/env=prod/values tag=v2 --format yaml", "looks like the path"),
@@ -162,9 +158,9 @@ async fn a_wrong_edit_is_refused_with_the_option_that_helps() {
         ("images: [{name: k, newTag: v1}]\n", "a.yaml images[name=k].newTag=v2–rc1", "must be ASCII"),
         ("all: []\n", "a.yaml all[+]=pr-${{github.run_id}}", "was not replaced"),
         ("v: |\n  a\n", "a.yaml v=b\nc", "as JSON: KEY:="),
-        ("on: true\n", "a.yaml on=0", "write KEY:=true or KEY:=false"),
+        ("on: true\n", "a.yaml on=0", "command line: KEY:=true or KEY:=false"),
         ("canary = true\n", "a.toml canary=No", "is a boolean"),
-        ("apiVersion: v1\nreplicas: 2\n", "a.yaml replicas:=\"3\"", "write KEY:=NUMBER"),
+        ("apiVersion: v1\nreplicas: 2\n", "a.yaml replicas:=\"3\"", "command line: KEY:=NUMBER"),
         ("image: {tag: v1}\n", "a.yaml image.tag={{.Tag}}", "has a template, which was not replaced"),
         ("image: k:v1\n", "a.yaml image=k:{{.Tag}}", "has a template"),
         ("image: k:v1\n", "a.yaml image.|name=k:v2", "can be a name"),
@@ -173,14 +169,14 @@ async fn a_wrong_edit_is_refused_with_the_option_that_helps() {
         ("app: kiosk:v1\n", "a.yaml app=kiosk:", "is empty"),
         ("image: a\n", "a.yaml image=:v2", "is empty"),
         ("source: a\n", "a.yaml source=https://g.test/a?ref=", "is empty"),
-        (PINNED, "a.yaml images[name=k].newTag=v2", "remove it with KEY-"),
+        (PINNED, "a.yaml images[name=k].newTag=v2", "(command line: KEY-)"),
         ("image: k:v1@sha256:aa\n", "a.yaml image.|tag=v2", "has a digest"),
         (SOPS, "a.yaml tag=v2", "SOPS"),
         (SOPS, "a.yaml password-", "SOPS"),
         (PARTLY_SIGNED, "a.yaml password=plain", "encrypted"),
         (PARTLY_SIGNED, "a.yaml token=plain", "encrypted"),
         ("TAG=v1\nsops_mac=ENC[x]\n", ".env TAG=v2", "SOPS"),
-        ("a: &t v1\nb: *t\n", "a.yaml a=v2", "add --anchors"),
+        ("a: &t v1\nb: *t\n", "a.yaml a=v2", "command line: --anchors"),
         ("a: &t v1\nb: *t\n", "a.yaml b=v2 --anchors", "name the place with the anchor"),
         ("values: |\n  image:\n    tag: v1\n", "a.yaml values=v2", "values.|yaml.KEY"),
         ("image: k:v1\n", "a.yaml image.tag=v2", "image.|tag"),
@@ -189,11 +185,11 @@ async fn a_wrong_edit_is_refused_with_the_option_that_helps() {
         ("image:\n", "a.yaml image.|tag=v2 --create", "needs a text"),
         (RESOURCES, "a.yaml resources[^=git@].|ref=b --create", "the file has no resources"),
         (RESOURCES, "a.yaml resources[^=extra]=other.yaml", "must have the beginning"),
-        ("tag: \"41\"\n", "a.yaml tag=42 --was tag:=41", "the value is the text \"41\", not 41 as \"was\" says"),
+        ("tag: \"41\"\n", "a.yaml tag=42 --was tag:=41", "the value is the text \"41\", not 41 as the request expects"),
         (
             "tag: v1\n",
             "prod.env tag=v2",
-            "line 1 is not of the form NAME=VALUE (on the command line: for a file with another format, add --format",
+            "line 1 is not of the form NAME=VALUE; for a file with another format, send \"format\" (command line: --format",
         ),
         ("A=1\nA=2\n", ".env A=3", "more than once"),
         ("FROM x\nARG V\n", "Dockerfile V=2", "only the default value"),
@@ -201,7 +197,7 @@ async fn a_wrong_edit_is_refused_with_the_option_that_helps() {
         ("tag: v1\n", "a.yaml .=v2", "not a file with one value"),
         ("1\n", "VERSION 2", ".=TEXT"),
         ("a: 1\n", "a.yaml note=two words a=2", "put a value with spaces in quotes"),
-        ("a: 1\n", "a.conf a=2", "add --format"),
+        ("a: 1\n", "a.conf a=2", "command line: --format"),
     ] {
         let found = tried(before, line).await;
         wrong.extend((!found.as_ref().is_err_and(|why| why.contains(cause))).then(|| format!("{line}: {found:?}")));
@@ -307,7 +303,7 @@ async fn many_files_change_together_or_not_at_all_and_the_log_says_how() {
     let head = || journey.forge.git(&["rev-parse", "main"]).expect("a head");
     let before = head();
     let refused = ran(&server, None, &["set", &paths[0], "repo=k", &paths[1], "tga=v2", "--wait"], 1).await;
-    assert!(refused.err.contains("apps/1.yaml: tga:") && refused.err.contains("add --create") && head() == before, "{refused:?}");
+    assert!(refused.err.contains("apps/1.yaml: tga:") && refused.err.contains("command line: --create") && head() == before, "{refused:?}");
     let all: Vec<&str> = ["set"].into_iter().chain(paths.iter().map(String::as_str)).chain(["tag=v2", "digest-", "--wait"]).collect();
     ran(&server, None, &all, 0).await;
     assert_eq!(journey.forge.git(&["grep", "-h", "", "main", "--", "apps/[0-9]*"]).expect("the files"), ["tag: v2"; 61].join("\n"));

@@ -173,7 +173,7 @@ async fn each_rollback_goes_further_back_and_holds_the_key() {
     shop.expect("olga", "rollback FILE --to v9 --yes", 4, "does not have this value").await;
     shop.expect("olga", "rollback FILE --to v3 --dry-run", 0, "FILE tag v1 → v3").await;
 
-    shop.expect("olga", "rollback FILE --to v3 --yes --key to-v2", 1, "this --key").await;
+    shop.expect("olga", "rollback FILE --to v3 --yes --key to-v2", 1, "a new key (command line: --key)").await;
     shop.push("tag: repaired\n").await;
     // A rollback waits only some seconds for a read that the sweep has begun.
     let is_read = async || {
@@ -373,7 +373,7 @@ async fn two_selectors_that_may_mean_one_item_are_both_named_with_the_cure() {
     shop.deploy("sources[chart=redis].at=v900 --sequence 900").await;
     let line = "set FILE sources[ref=values].at=v12 --sequence 12";
     shop.expect("job", line, 1, "whether sources[ref=values].at and sources[chart=redis].at are the same place").await;
-    shop.expect("job", line, 1, "(on the command line: add --subject NAME)").await;
+    shop.expect("job", line, 1, "(command line: --subject NAME)").await;
     shop.expect("job", &format!("{line} --subject values --wait"), 0, "MERGED").await;
     shop.expect("olga", "set FILE sources[chart=redis].at=v1 --hold", 0, "").await;
     shop.expect("job", line, 8, "select both in the same way").await;

@@ -69,8 +69,8 @@ async fn status_and_doctor_show_a_blocked_batch_and_a_failed_revoke() {
     let shown = server.run(&["show", &batch.to_string()]).await;
     assert!(shown.out.contains(&format!("why\t{meaning}: two lines\n")), "{shown:?}");
     let why = server.run(&["why", &batch.to_string()]).await.out;
-    let has_all =
-        why.contains(&format!("batch {batch} needs an operator: {meaning}")) && why.contains(&format!("muster requeue {batch} -m"));
+    let has_all = why.contains(&format!("batch {batch} is blocked until an operator has checked it: {meaning}"))
+        && why.contains(&format!("muster requeue {batch} -m"));
     assert!(has_all && !why.contains("foreign_head"), "{why}");
     assert!(why.contains("muster partition set default --generated FOLDER/"), "{why}");
 }
@@ -109,11 +109,11 @@ async fn a_merge_with_other_content_blocks_a_batch_that_was_being_withdrawn() {
     assert!(status.contains(&format!("batch {batch} was merged with different content")), "{status}");
     for command in [&["status"][..], &["show", &ann.to_string()], &["show", &batch.to_string()], &["why", &ann.to_string()]] {
         let said = server.run(command).await.out;
-        assert!(said.to_lowercase().contains("blocked") || said.contains("needs an operator"), "{command:?}: {said}");
+        assert!(said.to_lowercase().contains("blocked"), "{command:?}: {said}");
         assert!(!said.contains("withdrawn") && !said.contains("failing"), "{command:?}: {said}");
     }
     let why = server.run(&["why", &batch.to_string()]).await.out;
-    assert!(why.contains("needs an operator") && why.contains(&format!("muster accept {batch} -m")), "{why}");
+    assert!(why.contains("is blocked") && why.contains(&format!("muster accept {batch} -m")), "{why}");
 
     let accepted = server.run(&["accept", &batch.to_string(), "--yes", "-m", "the file is right"]).await;
     assert_eq!((accepted.code, journey.status_of(&ann).await.as_str()), (Some(0), "MERGED"), "{accepted:?}");

@@ -91,7 +91,7 @@ impl Approvals {
                 let comment = proposal.denial_comment.as_ref().filter(|comment| !comment.is_empty());
                 members.extend([("denied_by", json!(proposal.denied_by)), ("reason", json!(comment))]);
             }
-            _ => members.push(("reason", json!(codes::explained(proposal.code.as_deref(), proposal.message.as_deref())))),
+            _ => members.push(("reason", json!(codes::with_code(proposal.code.as_deref(), proposal.message.as_deref())))),
         }
         members
     }

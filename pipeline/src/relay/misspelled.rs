@@ -1,6 +1,6 @@
 //! Names the file that a rejected change probably meant. With `create`, a misspelled path would give a merge that deploys nothing.
 
-use edits::{Advice, Cause};
+use edits::{Advice, Cause, Refusal};
 use model::decide::claim::misspelled::MissingName;
 use model::decide::claim::render::{Expelled, Members};
 use model::files::BaseFiles;
@@ -19,8 +19,7 @@ const SEARCHES_MAX: usize = 4;
 
 struct Hint<'e> {
     rejected: &'e mut Expelled,
-    /// The beginning of the reason, which names the missing file.
-    place: String,
+    refusal: Refusal,
     meant: String,
 }
 
@@ -33,26 +32,24 @@ pub(super) async fn add_meant_files(
     members: &Members,
     expelled: &mut [Expelled],
 ) {
-    let no_file = Cause::NoFile.to_string();
     let mut searches = 0;
     let mut hints = Vec::new();
     for rejected in expelled {
-        let Some(place) = rejected.reason.strip_suffix(no_file.as_str()).map(str::to_owned) else { continue };
-        let Some(path) = refused_path(members, rejected) else { continue };
+        let Some(refusal) = missing_file(members, base, rejected) else { continue };
         if searches == SEARCHES_MAX {
             break;
         }
         searches += 1;
 
         // The rejection is right without the hint, so a failed call must not stop the round.
-        if let Ok(Some(meant)) = meant_file(head, scope.allowed_prefixes, base, path).await {
-            hints.push(Hint { rejected, place, meant });
+        if let Ok(Some(meant)) = meant_file(head, scope.allowed_prefixes, base, &refusal.file).await {
+            hints.push(Hint { rejected, refusal, meant });
         }
     }
 
-    for Hint { rejected, place, meant } in allowed_hints(store, scope.partition, hints).await.unwrap_or_default() {
-        rejected.reason =
-            format!("{place}the file does not exist. Did you mean {meant}? Correct the path; {} only for a new file", Advice::Create);
+    for Hint { rejected, refusal, meant } in allowed_hints(store, scope.partition, hints).await.unwrap_or_default() {
+        let cause = format!("the file does not exist. Did you mean {meant}? Correct the path; {} only for a new file", Advice::Create);
+        rejected.reason = Refusal { cause: Cause::Mistake(cause), ..refusal }.to_string();
     }
 }
 
@@ -73,10 +70,17 @@ async fn allowed_hints<'e>(store: &Store, partition: &PartitionKey, mut hints: V
     Ok(hints)
 }
 
-/// The file with which the reason begins. `None` for an access, because its caller may not have chosen the path.
-fn refused_path<'m>(members: &'m Members, rejected: &Expelled) -> Option<&'m str> {
+/// The refusal of the first file that the change needs and the branch lacks. `None` for an access, because its caller may not have chosen
+/// the path.
+fn missing_file(members: &Members, base: &BaseFiles, rejected: &Expelled) -> Option<Refusal> {
     let (_, change) = members.iter().find(|(operation, change)| *operation == rejected.operation && change.sets_values())?;
-    change.edits().iter().map(|file| file.path.as_str()).find(|path| rejected.reason.starts_with(&format!("{path}: ")))
+    if rejected.code != "edit_refused" {
+        return None;
+    }
+
+    let absent = change.all_edits_by_path().into_iter().filter(|(path, _)| !base.contains_key(*path));
+    let mut refusals = absent.filter_map(|(path, edits)| edits::apply(path, None, &[edits]).outcomes.pop()?.err());
+    refusals.find(|refusal| refusal.cause == Cause::NoFile)
 }
 
 async fn meant_file(head: At<'_>, allowed: &[String], base: &BaseFiles, path: &str) -> ForgeResult<Option<String>> {

@@ -29,7 +29,8 @@ use crate::history::{Changer, History};
 use crate::past::commits_from;
 
 const SEND_AGAIN: &str = "send the change again with the new path";
-const OVERWRITE: &str = "to replace that value, send the change again for the new path, with \"overwrite\": true";
+const OVERWRITE: &str =
+    "to replace that value, send the change again for the new path, with \"overwrite\": true (command line: --overwrite)";
 
 /// A file that the head has only at another path.
 struct MovedAway {

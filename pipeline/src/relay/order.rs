@@ -20,7 +20,7 @@ use super::{EffectError, Relay, first_runs};
 use crate::forge::ProjectRef;
 use crate::history::{Changer, History};
 
-const ADVICE: &str = "to replace that value, send the change again with \"overwrite\": true";
+const ADVICE: &str = "to replace that value, send the change again with \"overwrite\": true (command line: --overwrite)";
 const ADVICE_WITHOUT_FILE: &str = "the file is moved or deleted; if it has moved, send the change again with its new path";
 
 /// What the rules of order do to the members of a batch.

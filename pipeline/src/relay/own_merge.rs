@@ -91,7 +91,7 @@ impl Relay {
 
     /// The batch is outdated, and only an answer of the forge shows that. Its members wait again, unless this was their last attempt.
     pub(crate) async fn make_again(&self, batch: &Batch, code: &'static str, detail: &str) -> Result<(), StoreError> {
-        let message = clip(&format!("{code}: {}{detail}", batch.mr_url.as_deref().unwrap_or_default()));
+        let message = clip(&format!("{}{detail}", batch.mr_url.as_deref().unwrap_or_default()));
         let _ = match infrastructure(&batch.state(), code) {
             Next::Block { code } => self.store.run(&Block { batch: batch.id, code: code.into(), message }).await?,
             Next::BeginFail { cause, code } => self.store.run(&begin_fail(batch.id, cause, code, message)).await?,

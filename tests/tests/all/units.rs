@@ -3,5 +3,6 @@
 mod api;
 mod demo;
 mod ops;
+mod outcomes;
 mod pipeline;
 mod servers;

@@ -94,7 +94,7 @@ async fn a_bisection_convicts_only_the_request_that_ci_refuses() {
     site.finish().await;
     assert_eq!(site.status_of(&bad).await, "FAILED");
     let message: String = site.world.scalar("SELECT message FROM operation WHERE operation_id = ?", (&bad,)).await;
-    assert!(message.starts_with(&format!("pipeline_failed: {}/pulls/", site.repository.url())), "{message}");
+    assert!(message.starts_with(&format!("{}/pulls/", site.repository.url())), "{message}");
     // The description of the status names the file, so the others need one more batch.
     assert_eq!(site.codes().await, ["pipeline_failed", "failed_alone", "pipeline_failed"]);
     assert_eq!(site.world.count("merge_batch").await, 4);

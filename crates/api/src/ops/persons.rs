@@ -7,7 +7,6 @@ use serde_json::Value;
 use super::Changed;
 use super::obstacles::{Obstacles, Unlisted};
 use crate::apply::UnappliedRevoke;
-pub use crate::sentences::refusals::CONFIRM_ONE_PERSON;
 
 pub type OffboardAnswer = Changed<OffboardState, Offboarded>;
 

@@ -103,7 +103,7 @@ fn a_refusal_names_the_file_the_position_and_the_cause() {
         ("a.yaml", "members: [ben]\nmembers: []\n", "the key \"members\" appears twice in one map"),
         ("a.yaml", "a: 1\n<<<<<<< HEAD\nb: 1\n=======\nb: 2\n>>>>>>> x\n", "line 2 is a merge conflict marker"),
         ("a.yaml", "members: ben\n", "the edit needs a list there, but the file has text"),
-        ("a.yaml", "owner: ben\n", "members does not exist; send \"create\" to make it"),
+        ("a.yaml", "owner: ben\n", "members does not exist; send \"create\" (command line: --create) to make it"),
         ("a.yaml", "members: &m [ben]\nb: *m\n", "repeats this part in another place"),
         ("a.yaml", "b: &b {members: []}\n<<: *b\n", "may come from another place through a merge key"),
         ("a.yaml", "members: []\n---\nmembers: []\n", "the file has 2 documents"),
@@ -128,9 +128,9 @@ fn an_edit_that_would_change_other_entries_is_refused() {
 fn a_set_is_refused_if_the_old_value_differs_from_was() {
     let edit = |written| serde_json::from_value::<Edit>(written).expect("an edit");
     let set = edit(json!({"at": ["owner"], "set": "ann", "was": "dan"}));
-    assert_eq!(refusal("a.yaml", "owner: eve\n", &set), "a.yaml: owner: the value is eve, not dan as \"was\" says");
+    assert_eq!(refusal("a.yaml", "owner: eve\n", &set), "a.yaml: owner: the value is eve, not dan as the request expects");
     let new = edit(json!({"at": ["owner"], "set": "ann", "was": null}));
-    assert_eq!(refusal("a.yaml", "owner: eve\n", &new), "a.yaml: owner: the value is eve, not absent as \"was\" says");
+    assert_eq!(refusal("a.yaml", "owner: eve\n", &new), "a.yaml: owner: the value is eve, not absent as the request expects");
 }
 
 #[test]

@@ -56,7 +56,7 @@ fn a_likely_mistake_is_refused_and_a_clear_edit_is_not() {
         ("replicaCount: '2'", set("replicaCount", "3"), None),
         ("weight: 0.5", set("weight", "0.7"), Some("send a JSON number")),
         ("python: 3.9", set("python", "3.10"), None),
-        ("tag: v1", json!([{ "at": ["tag"], "set": 2 }]), Some("send a JSON string, or confirm")),
+        ("tag: v1", json!([{ "at": ["tag"], "set": 2 }]), Some("send a JSON string (command line: KEY=TEXT), or confirm")),
         ("tag: v1", json!([{ "at": ["tag"], "set": 2, "was": "v1" }]), None),
         ("maxSurge: 1", set("maxSurge", "25%"), None),
         ("gitSha: 1234567", set("gitSha", "7654321"), None),

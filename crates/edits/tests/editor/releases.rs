@@ -84,7 +84,7 @@ fn a_stored_edit_of_a_new_kind_has_something_that_the_previous_release_refuses()
 fn the_refusal_of_a_number_for_a_variable_says_how_to_send_a_text() {
     let applied = apply(".env", Some("PORT=80\n"), &[vec![edit(json!({ "at": ["PORT"], "set": 8080, "format": "env" }))]]);
     let refusal = applied.outcomes[0].as_ref().expect_err("a refusal").to_string();
-    assert!(refusal.ends_with("send a JSON string"), "{refusal}");
+    assert!(refusal.ends_with("send a JSON string (command line: KEY=TEXT)"), "{refusal}");
 }
 
 proptest! {

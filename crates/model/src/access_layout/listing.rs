@@ -137,7 +137,7 @@ impl Listing {
                 problems.push(format!("the path {start:?} of {name} may have accesses in the excluded {part:?}"));
             }
             if !allowed_prefixes.is_empty() && !paths::is_allowed(&start, allowed_prefixes) {
-                problems.push(format!("the path {start:?} of {name} does not lie below any of the allowed_prefixes {allowed_prefixes:?}; a prefix for a folder ends with /"));
+                problems.push(format!("the path {start:?} of {name} does not lie below any of the allowed_prefixes {allowed_prefixes:?} (command line: --allow); a prefix for a folder ends with /"));
             }
         }
         for pattern in self.places.patterns() {

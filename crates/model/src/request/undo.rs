@@ -31,11 +31,11 @@ pub(super) fn undo_part(
                 undone.files.push(FileChange { path: file.path.clone(), content: None, base });
             }
             (Some(_), Some(Base::Sha256(_))) => problems.push(format!(
-                "the grant replaced the file {:?}, which was there before; send \"change\" with the new content of the file, or with \
+                "the grant replaced the file {:?}, which was there before; send \"change\" (command line: --change) with the new content of the file, or with \
                  \"edits\" that remove the entry",
                 file.path
             )),
-            (None, _) => problems.push(format!("the grant deleted the file {:?}; send \"change\" with the content to restore", file.path)),
+            (None, _) => problems.push(format!("the grant deleted the file {:?}; send \"change\" (command line: --change) with the content to restore", file.path)),
         }
     }
     for (file, inverse) in granted.writes.edits.iter().zip(inverses(granted)).rev().filter(|(file, _)| has_edit(file)) {
@@ -46,7 +46,7 @@ pub(super) fn undo_part(
         match opposed.or(inverse.map(Some)) {
             Some(edit) => undone.edits.extend(edit.map(|edit| FileEdit { path: path.clone(), edit })),
             None => problems.push(format!(
-                "the value in {path:?} before the grant ({}) is not known; send \"change\" with the edits that undo the grant, and give \
+                "the value in {path:?} before the grant ({}) is not known; send \"change\" (command line: --change) with the edits that undo the grant, and give \
                  \"was\" with the next grant (null: there was no value)",
                 edits::describe(std::slice::from_ref(edit))
             )),

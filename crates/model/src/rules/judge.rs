@@ -7,8 +7,10 @@ use serde_json::{Map, Value};
 
 use super::identity::text_of;
 use super::{Callers, Identity, Pattern, Persons, Rule, Rules, SELF, UNLINKED};
+use crate::codes::RefusalCode;
 use crate::ids::SubjectId;
 use crate::moment::Moment;
+use crate::no_target::is_no_target;
 use crate::request::Request;
 use crate::state::Action;
 
@@ -53,19 +55,26 @@ impl Display for Mismatch {
     }
 }
 
+/// Why the rules refuse a request. It quotes only the rules and the names in the request, so it tells nothing about a stored access.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Denial {
+    pub code: Option<RefusalCode>,
+    pub reason: String,
+}
+
 impl Rules {
-    /// The first rule that allows the request. The error is the reason for the refusal. It quotes only the rules and the names in the
-    /// request, so it tells nothing about a stored access.
-    pub fn judge(&self, identity: &Identity, asked: &JudgedRequest<'_>) -> Result<&Rule, String> {
+    /// The first rule that allows the request.
+    pub fn judge(&self, identity: &Identity, asked: &JudgedRequest<'_>) -> Result<&Rule, Denial> {
         let request = asked.request;
         let mut near = Vec::new();
         for rule in &self.rules {
             match self.mismatch(rule, identity, asked) {
                 // This is no condition: without a reason, a request must not reach a later rule.
                 None if rule.needs_reason && request.reason.is_none() => {
-                    return Err(format!("the rule {} needs a reason; send \"reason\", and say why you ask", rule.name));
+                    let reason = format!("the rule {} needs a reason; say why you ask", rule.name);
+                    return Err(Denial { code: Some(RefusalCode::NeedsReason), reason });
                 }
-                None => return rule.if_decidable(identity, asked),
+                None => return rule.if_decidable(identity, asked).map_err(|reason| Denial { code: None, reason }),
                 Some(Mismatch::Action | Mismatch::Target) => {}
                 Some(mismatch) => near.push((rule, mismatch)),
             }
@@ -83,9 +92,13 @@ impl Rules {
         let reasons = self
             .of_several_rules(identity, asked)
             .unwrap_or_else(|| named.map(|(rule, mismatch)| format!("; the rule {} {mismatch}", rule.name)).collect());
-        // The command takes each part after a semicolon for a rule, so the targets stand before the first one.
         let targets = own_targets.map(|targets| format!(", who may ask for {targets}")).unwrap_or_default();
-        Err(format!("no rule allows this {} of {} by {}{targets}{reasons}", request.action, request.target, identity.name()))
+        let is_unnamed = request.action == Action::Change && is_no_target(request.target.as_str());
+        let target = if is_unnamed { String::new() } else { format!(" of {}", request.target) };
+        let reason = format!("no rule allows this {}{target} by {}{targets}{reasons}", request.action, identity.name());
+
+        let is_for_operators = !has_rule_for_target && near.iter().all(|(rule, _)| rule.callers == [Callers::Operators]);
+        Err(Denial { code: is_for_operators.then_some(RefusalCode::NoRuleForTarget), reason })
     }
 
     /// The targets of the rules that let this caller ask for this action, in words. `None`: there is no such rule.

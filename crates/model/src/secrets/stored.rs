@@ -7,10 +7,12 @@ use super::{Audience, InFile, NOT_SHOWN, Origin, Patterns, is_secret};
 
 /// The words before, between and after the values that a rejection quotes. Releases up to 0.3.0 have stored them, so they stay.
 const REJECTIONS: &[(&str, &str, &str)] = &[
-    (": the value is ", ", not ", " as \"was\" says"),
+    (": the value is ", ", not ", " as the request expects"),
     (": the list already has ", ", which differs from ", "; change its keys"),
     (": the value is ", ", not ", " as when the rollback was planned"),
     (": the list already has ", ", so that item would be left out; add ", "=VALUE as one item"),
+    // Only releases up to 0.7.0 write this one.
+    (": the value is ", ", not ", " as \"was\" says"),
     // Only releases up to 0.6.0 write these two.
     (": the value is a number, and ", " is a text; write KEY:=", ""),
     one_value(": the value is a boolean, and ", " is a text; write KEY:=true"),
@@ -88,7 +90,7 @@ pub fn changes(line: &str, patterns: &Patterns, audience: Audience) -> String {
     format!("{path}: {}", parts.join(","))
 }
 
-/// A message such as `apps/shop.yaml: db.password: the value is x, not y as "was" says`.
+/// A message such as `apps/shop.yaml: db.password: the value is x, not y as the request expects`.
 pub fn rejection(message: &str, patterns: &Patterns) -> String {
     rejection_for(message, patterns, |_| Audience::Trusted)
 }

@@ -91,7 +91,9 @@ pub(super) fn wrong_template(template: &str, prefixes: &[String]) -> Vec<String>
     let head = template.split('{').next().unwrap_or_default();
     check(
         !prefixes.is_empty() && !paths::is_allowed(head, prefixes),
-        format!("path_template {shown:?} does not lie below any of the allowed_prefixes {prefixes:?}; a prefix for a folder ends with /"),
+        format!(
+            "path_template {shown:?} does not lie below any of the allowed_prefixes {prefixes:?} (command line: --allow); a prefix for a folder ends with /"
+        ),
     );
     problems
 }

@@ -30,8 +30,9 @@ impl Accepted {
     }
 }
 
-const KEY_REUSED: &str = "this Idempotency-Key was sent before with another request; nothing was done, send this one with a new key";
-const KEPT: &str = "This is the first answer to this Idempotency-Key; to ask again, use a new key";
+const KEY_REUSED: &str =
+    "this Idempotency-Key was sent before with another request; nothing was done, send this one with a new key (command line: --key)";
+const KEPT: &str = "This is the first answer to this Idempotency-Key; to ask again, use a new key (command line: --key)";
 
 /// `notice` says what happens at the end of a grant.
 pub(crate) fn answer_for(outcome: AdmitOutcome, action: Action, notice: Option<&str>) -> Result<Accepted, Problem> {
@@ -86,7 +87,7 @@ fn in_words(outcome: AdmitOutcome, action: Action, notice: Option<&str>) -> Resu
         }
         AdmitOutcome::KeyReused { operation } => Err(with_facts(problems::KEY_REUSED.because(KEY_REUSED), about_request(&operation))),
         AdmitOutcome::KeyOfProposal { proposal } => Err(with_facts(problems::KEY_REUSED.because(KEY_REUSED), about_proposal(Some(&proposal)))),
-        AdmitOutcome::NotAllowed { reason } => Err(problems::NOT_ALLOWED.because(format!("nothing was done, because {reason}"))),
+        AdmitOutcome::NotAllowed { reason, code } => Err(with_facts(problems::refused(&reason), Facts { code, ..Facts::default() })),
         AdmitOutcome::KeyOfRefusal => Err(problems::KEY_REUSED.because(KEY_REUSED)),
         AdmitOutcome::Kept { .. } => Err(problems::OVERTAKEN.because(
             "Muster could not accept this item, and a later item of the same call has decided about the same access or keys; nothing was \
@@ -98,11 +99,11 @@ fn in_words(outcome: AdmitOutcome, action: Action, notice: Option<&str>) -> Resu
             Err(with_facts(problems::PROPOSAL_OPEN.because(why), about_proposal(Some(&proposal))))
         }
         AdmitOutcome::ProposalOpen { proposal } => {
-            let why = "another request for this subject and target waits for approval; nothing was done; wait for its decision, or withdraw it";
+            let why = "another request for this access waits for approval; nothing was done; wait for its decision, or withdraw it";
             Err(with_facts(problems::PROPOSAL_OPEN.because(why), about_proposal(proposal.as_ref())))
         }
         AdmitOutcome::ProposalEnded { proposal, status } => {
-            let why = format!("the proposal with this Idempotency-Key is {status}; nothing was done; to ask again, use a new key");
+            let why = format!("the proposal with this Idempotency-Key is {status}; nothing was done; to ask again, use a new key (command line: --key)");
             Err(proposal_ended(why, &proposal, status))
         }
         AdmitOutcome::TooManyProposals { open_max } => {
@@ -157,7 +158,7 @@ fn in_words(outcome: AdmitOutcome, action: Action, notice: Option<&str>) -> Resu
             .because(format!("an operator has closed or removed the partition {partition} of this target; nothing was done, ask an operator"))
             .with("partition", partition.as_str())),
         AdmitOutcome::UnknownTarget => Err(problems::UNKNOWN_TARGET
-            .because("no operator has set up this target, and Muster accepts only targets that are set up; nothing was done; check target_key")),
+            .because("no operator has set up this target, and Muster accepts only targets that are set up; nothing was done; check its name, or ask an operator")),
         AdmitOutcome::TargetInNoFile => Err(problems::UNKNOWN_TARGET.because(
             "no file of the repository has this target; nothing was done; check its spelling, or wait a minute if the target is new",
         )),
@@ -198,7 +199,7 @@ fn held(action: Action, status: Option<AccessStatus>, operation: Option<&Operati
     let meaning = match (action, status) {
         (_, None) => {
             "Muster has never granted this subject an access to this target, and has seen no entry of it, so there is nothing to revoke: \
-             check both names; if the entry is outside the places, send \"change\" with the changes that remove it"
+             check both names; if the entry is outside the places, send \"change\" (command line: --change) with the changes that remove it"
                 .to_owned()
         }
         (Action::Revoke, Some(status)) if status.is_reappliable() => format!("the access is {status}, so there is nothing to revoke"),

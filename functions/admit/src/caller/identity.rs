@@ -33,7 +33,9 @@ pub fn signed_in(claims: Map<String, Value>, names: &ClaimNames, operators: Opti
 fn check_member(claims: &Map<String, Value>, names: &ClaimNames) -> Result<(), String> {
     if let Some(name) = names.members.lacking(claims) {
         let note = if has_overage(claims) { " (it lists no groups, because of a groups overage)" } else { "" };
-        return Err(format!("only members may sign in, and the claim {name} of your token does not show that you are one{note}"));
+        return Err(format!(
+            "only members may sign in, and your account is not listed as one; ask an operator to check its claim {name}{note}"
+        ));
     }
     // A stranger can enter any address.
     names.members.names().try_for_each(|name| check_verified(claims, name, &format!("in the claim {name}"), names))

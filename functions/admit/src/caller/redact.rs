@@ -43,7 +43,7 @@ pub(crate) fn batch(sight: &Sight<'_>, mut batch: BatchAnswer) -> BatchAnswer {
     if !sight.reads_all_of(&batch.partition) && codes.into_iter().flatten().any(|code| FORGE_CODES.contains(&code.as_str())) {
         batch.message = batch.message.map(|_| "the forge refused this batch; operators can read the reason".to_owned());
     }
-    batch
+    BatchAnswer { why: batch.why_in_words(), step_in_words: batch.present_step(), ..batch }
 }
 
 /// The reason that an operator gave for a pause may also contain the name of a person. Other callers read it only in a request or a
@@ -58,6 +58,9 @@ pub(crate) fn status(sight: &Sight<'_>, mut status: StatusView) -> StatusView {
         *reason = "an operator paused this partition; operators can read why".to_owned();
         *by = Paused::UNNAMED.to_owned();
         *cause = None;
+    }
+    for batch in status.partitions.iter_mut().filter_map(|partition| partition.active_batch.as_mut()) {
+        batch.step_in_words = Some(batch.present_step());
     }
     status.behind = behind(sight, status.behind);
     status
@@ -85,6 +88,7 @@ pub(crate) fn request(sight: &Sight<'_>, mut request: RequestView, mut details: 
         return request.into_answer(details, may_withdraw);
     }
 
+    details.afterwards.clear();
     if request.changes_access || request.action == Action::Revoke {
         details.attributes = None;
         details.changes = None;
@@ -132,6 +136,7 @@ pub(crate) fn values_of_request(sight: &Sight<'_>, request: &mut RequestAnswer, 
     request.values = values(sight, about, &request.target_key, asked);
     if request.values.len() < asked.values.len() {
         request.message = None;
+        request.add_words();
     }
 }
 
@@ -141,6 +146,7 @@ pub(crate) fn values_of_proposal(sight: &Sight<'_>, proposal: &mut ProposalAnswe
     if proposal.values.len() < asked.values.len() {
         proposal.message = None;
     }
+    proposal.why = proposal.why_in_words();
 }
 
 /// The values of a change, as far as the caller may read them.
@@ -165,6 +171,8 @@ pub(crate) fn values(sight: &Sight<'_>, about: About<'_>, target: &str, asked: &
         if !reads_file {
             shown.old = None;
             shown.old_since = None;
+            shown.old_inherited = None;
+            shown.new_inherited = None;
         }
         values.push(shown);
     }
@@ -173,7 +181,12 @@ pub(crate) fn values(sight: &Sight<'_>, about: About<'_>, target: &str, asked: &
 
 /// As [`request`], for the access that such a grant has changed.
 pub(crate) fn access(sight: &Sight<'_>, mut access: AccessView) -> AccessView {
-    if access.changes_access && !sight.may(Act::ReadAccess, &access.about()) {
+    if sight.may(Act::ReadAccess, &access.about()) {
+        return access;
+    }
+
+    access.afterwards.clear();
+    if access.changes_access {
         access.attributes = None;
         access.earlier = EarlierGrants::default();
         access.first_since.clone_from(&access.since);

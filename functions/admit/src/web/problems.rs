@@ -148,7 +148,7 @@ pub(crate) fn cut_off() -> Problem {
 pub(crate) fn partition_not_configured() -> Problem {
     PARTITION_NOT_CONFIGURED
         .because(
-            "nothing was done, because the partition of this target is not set up; ask an operator to set it up with set_partition, then \
+            "nothing was done, because the partition of this target is not set up; ask an operator to set it up, then \
              send the same request again",
         )
         .retry_after(RETRY_CONFIGURATION_S)
@@ -159,7 +159,9 @@ pub(crate) fn store(error: impl Borrow<StoreError>) -> Problem {
     match error.borrow() {
         error if !error.is_fault() => internal(error),
         StoreError::CommitUnknown(_) => unanswered(),
-        error => UNAVAILABLE.because(error.to_string()).retry_after(RETRY_OUTAGE_S),
+        error => {
+            UNAVAILABLE.because(format!("Muster cannot use its database now; try again in a moment: {error}")).retry_after(RETRY_OUTAGE_S)
+        }
     }
 }
 

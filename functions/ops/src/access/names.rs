@@ -3,8 +3,8 @@
 mod doubt;
 pub mod typed;
 
-use api::ops::orders;
-use api::ops::persons::{CONFIRM_ONE_PERSON, Linked};
+use api::ops::persons::Linked;
+use api::ops::{Refusal, orders};
 use model::decide::access::typed_name::meant;
 use model::ids::SubjectId;
 use model::input_error::InputError;
@@ -17,7 +17,7 @@ use shared::read::standing::{locked_out, principal_of};
 use shared::transactions::access::names::{LinkNames, LinkSource, UnlinkName};
 use shared::transactions::command::{Command, CommandOutcome};
 
-use crate::answer::{Answered, Halt, OpsAnswer};
+use crate::answer::{Answered, OpsAnswer};
 use crate::event::{Event, valid, wrong};
 use crate::settings::rules;
 
@@ -57,7 +57,8 @@ pub async fn link(relay: &Relay, event: Event) -> Answered {
     let link = LinkNames { person, names, source: LinkSource::Operator, command };
     let outcome = store.run(&link).await?;
     if let (CommandOutcome::WouldDo { .. }, Some(doubt)) = (&outcome, doubt) {
-        return Err(Halt::refused(format!("{doubt}{CONFIRM_ONE_PERSON}")));
+        let reason = format!("{doubt}; if they are one person, confirm it with --yes, or with the member is_one_person");
+        return Ok(OpsAnswer::of_refusal(&Refusal { reason, doubt: Some(doubt), ..Refusal::default() }, Value::Null));
     }
     let answer = OpsAnswer::from_outcome(outcome, |why| OpsAnswer::refused(why, Value::Null));
     if answer.is("refused") {

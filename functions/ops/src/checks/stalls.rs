@@ -49,7 +49,7 @@ async fn of_batch(store: &Store, batch: &ActiveBatch) -> Result<Option<(String, 
     let id = batch.batch_id;
     Ok(match Wait::of_batch(batch) {
         Wait::Operator { .. } => {
-            let cause = codes::explained(batch.code.as_deref(), None).unwrap_or_default();
+            let cause = codes::with_code(batch.code.as_deref(), None).unwrap_or_default();
             let todo = format!("read `muster why {id}`, which names the cause and the orders that end the block");
             Some((format!("batch {id} is BLOCKED: {cause}"), todo))
         }

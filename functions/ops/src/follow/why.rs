@@ -45,10 +45,6 @@ fn ended(since: Option<&str>, reason: String) -> Why {
     held("ended", Value::Null, since, reason, "nothing: it has ended")
 }
 
-fn cause_of(code: Option<&str>, message: Option<&str>) -> String {
-    model::codes::explained(code, message).unwrap_or_else(|| "no reason was recorded".to_owned())
-}
-
 /// The merge request of a batch; `None` if the forge does not answer in time.
 pub(crate) async fn facts(relay: &Relay, batch: BatchId) -> Result<Option<MrFacts>, StoreError> {
     let Some(batch) = shared::read::settle::batch::find(&relay.store, batch).await? else { return Ok(None) };
@@ -84,7 +80,7 @@ async fn add_cures(relay: &Relay, why: &mut Why) -> Result<(), StoreError> {
         facts.note = Some(note);
     }
     if let Some(cures) = cures::after_merge(code, &batch) {
-        why.next = cures.join(". ");
+        why.next = cures.join("\n");
         facts.cures = cures;
     }
     Ok(())

@@ -26,7 +26,7 @@ pub async fn set(relay: &Relay, event: Event, stop_at: Instant) -> Answered {
     let key = valid("target_key", TargetKey::parse(target_key))?;
     let partition = valid("partition", partition.map(PartitionKey::parse).transpose())?;
     if capacity.flatten().is_some_and(|seats| seats > CAPACITY_MAX) {
-        return Err(wrong("capacity", format!("capacity is more than {CAPACITY_MAX}; give null for no limit")));
+        return Err(wrong("capacity", format!("capacity is more than {CAPACITY_MAX}; give null (command line: none) for no limit")));
     }
     let actor = command.actor.clone();
     let outcome = relay.store.run(&SetTarget { target: key.clone(), partition, capacity, closed, only_if_absent: false, command }).await?;

@@ -226,18 +226,12 @@ impl InParts for orders::Offboard {
 fn show_ended(ended: &[Value], screen: &Screen) {
     let row = |request: &Value| {
         let Ended { operation_id, status, target_key, code, message } = Ended::deserialize(request).unwrap_or_default();
-        let reason = in_words(code.as_deref(), message.as_deref());
+        let reason = model::codes::in_words(code.as_deref(), message.as_deref()).unwrap_or_default();
         [screen.id(&operation_id).to_owned(), status, target_key, reason]
     };
     if !ended.is_empty() {
         screen.table(&["REQUEST", "STATUS", "TARGET", ""], ended.iter().map(row));
     }
-}
-
-/// The message has the facts. The sentence of the code stands in for a missing one.
-fn in_words(code: Option<&str>, message: Option<&str>) -> String {
-    let message = message.map(|message| code.and_then(|code| message.strip_prefix(code)).unwrap_or(message).trim_start_matches([':', ' ']));
-    message.filter(|message| !message.is_empty()).or(model::codes::sentence(code)).unwrap_or_default().to_owned()
 }
 
 fn show(answer: &OffboardAnswer, subject: &str, screen: &Screen) {

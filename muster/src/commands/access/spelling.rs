@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use api::admissions::{Admitted, NewRequest};
+use api::problems::RefusalCode;
 
 use crate::client::Client;
 use crate::client::failure::Failure;
@@ -55,19 +56,16 @@ async fn is_declared(client: &Client, request: &NewRequest, role: &str) -> bool 
 /// Adds a similar target to a refusal. To the rules, a mistyped target is one that only the operators' rule for all targets covers.
 pub async fn refused(client: &Client, failure: Failure, typed: &str) -> Failure {
     let is_unknown = failure.name() == "unknown-target";
-    let without_rule = api::sentences::refusals::without_rule(failure.message());
-    if !is_unknown && without_rule.is_none() {
+    if !is_unknown && failure.facts().code != Some(RefusalCode::NoRuleForTarget) {
         return failure;
     }
-    let first = without_rule.unwrap_or_default().to_owned();
     let offers = lists::offers(client, &[], OFFERS_MAX).await.unwrap_or_default();
     let mut known: Vec<String> = offers.iter().map(|offer| offer.target_key.to_string()).collect();
     known.extend(requested_targets(client, None).await);
     match meant(typed, &known) {
-        Some(meant) if is_unknown => failure.then(&format!("Did you mean {meant}?")),
-        Some(meant) => failure.reworded(first).then(&format!("Did you mean {meant}?")),
+        Some(meant) => failure.then(&format!("Did you mean {meant}?")),
         None if is_unknown || is_among(typed, &known) => failure,
-        None => failure.reworded(first).then(&format!("Check the spelling of {typed}. If it is right, ask an operator.")),
+        None => failure.then(&format!("Check the spelling of {typed}. If it is right, ask an operator.")),
     }
 }
 

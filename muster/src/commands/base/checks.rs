@@ -3,7 +3,6 @@
 use api::ops::checks::{Check, DoctorAnswer, Findings};
 use api::ops::orders;
 
-use super::options::with_hints;
 use super::phrases::counted;
 use super::send_order::ask;
 use crate::client::failure::Failure;
@@ -42,7 +41,7 @@ pub fn show_problems(found: &Findings, screen: &Screen) {
             continue;
         };
         screen.state(&format!("{}: {}: {problem}", state(check), check.name));
-        check.todo.iter().for_each(|todo| screen.say(&format!("  → {}", with_hints(todo))));
+        check.todo.iter().for_each(|todo| screen.say(&format!("  → {todo}")));
     }
     if passed == found.checks.len() {
         screen.say(&format!("All {} passed.", counted(passed, "check")));

@@ -1,26 +1,18 @@
 //! The sentences about requests and batches that several commands print.
 
 use api::Waits;
-use api::batches::BatchAnswer;
 use api::deploys::ChangedValue;
 use api::named::Named;
+use api::outcomes::Reader;
 use api::requests::RequestAnswer;
-use model::batch_step::BatchStep;
-use model::codes;
-use model::decide::settle::settlement::{TARGET_RED, VALUE_REPLACED};
-use model::decide::values::order::{LANDED_BEFORE, LATE_SEQUENCE};
 use model::forge_words::ForgeWords;
 use model::no_target::is_no_target;
-use model::state::{Action, OperationStatus};
+use model::state::Action;
 use serde_json::{Map, Value};
 
-use super::options;
 pub use super::phrases::counted;
 use crate::moment::{ago, at, plain_times, since};
 use crate::screen::Screen;
-
-/// Codes with which Muster itself withdraws a request of a batch.
-const WITHDRAWN_BY_MUSTER: [&str; 4] = ["revoked", "superseded", TARGET_RED, VALUE_REPLACED];
 
 /// `grant ann billing`, or `change apps/shop.yaml:image.tag`.
 pub fn what(action: &Named<Action>, subject: &str, target: &str) -> String {
@@ -38,7 +30,8 @@ pub fn what_with_value(request: &RequestAnswer) -> String {
     };
     let more = if request.values.len() > 1 { ", …" } else { "" };
     let target = if is_no_target(&request.target_key) { String::new() } else { format!(" in {}", request.target_key) };
-    format!("{}{more}{target}", first.in_words())
+    let kind = if request.is_rollback { "rollback of " } else { "" };
+    format!("{kind}{}{more}{target}", first.in_words())
 }
 
 /// `apps/shop.yaml image.tag v41 → v42 (v41 was merged 3 h ago)`
@@ -57,110 +50,20 @@ pub fn joined(texts: &[String], between: &str) -> Option<String> {
     (!texts.is_empty()).then(|| texts.join(between))
 }
 
-/// The sentence of a code, and the details of its message. A code is printed only if this version has no sentence for it.
-pub fn code_in_words(code: Option<&str>, message: Option<&str>) -> Option<String> {
-    if codes::repeats_sentence(code, message) {
-        return message.map(str::to_owned);
-    }
-    let (Some(name), Some(sentence)) = (code, codes::sentence(code)) else { return codes::explained(code, message) };
-    // The API calls a key a place. This sentence is a constant, without any name.
-    let sentence = sentence.replace(" place", " key");
-    let details = message.filter(|message| *message != name).map(|message| message.strip_prefix(&format!("{name}: ")).unwrap_or(message));
-    Some(details.map_or_else(|| sentence.clone(), |details| format!("{sentence}: {details}")))
-}
-
-/// A code and its message, in the words and with the options of the command.
-pub fn cause(code: Option<&str>, message: Option<&str>) -> Option<String> {
-    Some(options::with_hints(&plain_times(&code_in_words(code, message)?)))
-}
-
 /// Why a request is in its state.
 pub fn reason(request: &RequestAnswer) -> Option<String> {
-    let code = request.code.as_deref();
-    match request.status.known() {
-        // Its message is only the address of its merge request.
-        Some(OperationStatus::Merged) if code.is_none() => None,
-        // Code and message are those of its batch, which may have failed because of another request.
-        Some(OperationStatus::Withdrawn) if request.batch_id.is_some() => {
-            if WITHDRAWN_BY_MUSTER.contains(&code?) {
-                cause(code, None)
-            } else {
-                None
-            }
-        }
-        _ => cause(code, request.message.as_deref()),
-    }
-}
-
-/// Why a batch is in its state.
-pub fn reason_of_batch(batch: &BatchAnswer) -> Option<String> {
-    code_in_words(Some(batch.cause()?), batch.message.as_deref())
+    request.why_in_words().as_deref().map(plain_times)
 }
 
 /// What a requester can do after a request has ended without a merge.
 pub fn next_step(request: &RequestAnswer, screen: &Screen) -> Option<String> {
-    let withdraw = |purpose: &str| {
-        if request.may_withdraw { format!(" To {purpose}: muster withdraw {}", screen.id(&request.operation_id)) } else { String::new() }
-    };
-    let series = request.details.failed_in_a_row.map(|count| format!("{}. When the pipeline works,", api::series_in_words(count)));
-    let first = series.as_deref().unwrap_or("Correct the problem, and");
-
-    Some(match (request.status.known()?, request.action.known()?) {
-        (OperationStatus::Failed, _) if request.withdraw_requested => {
-            "Muster closes it when Git confirms that its change is not on the target branch.".to_owned()
-        }
-        (OperationStatus::Failed, _) if request.keeps_hold => {
-            let when = series.as_deref().unwrap_or("When the problem is gone,");
-            let again = if request.is_rollback { "run `muster rollback` again" } else { "send the change again with --hold" };
-            format!("{when} {again}. If you gave a --key, use a new one.\n{}", kept_hold(request, screen))
-        }
-        (OperationStatus::Failed, Action::Grant) => format!("{first} run `muster grant` again.{}", withdraw("give it up")),
-        (OperationStatus::Failed, Action::Change) => format!("{first} send the change again.{}", withdraw("give it up")),
-        (OperationStatus::Failed, Action::Revoke) if request.code.as_deref() == Some(codes::ROUND_DIED) => {
-            format!("The access still exists. Ask an operator to recover the revoke.{}", withdraw("keep the access"))
-        }
-        (OperationStatus::Failed, Action::Revoke) => {
-            format!("The access still exists, and Muster tries the revoke again.{}", withdraw("keep the access"))
-        }
-        (OperationStatus::Closed, _) if request.may_return => {
-            format!("If the newer request does not land, Muster sends this value again.{}", withdraw("prevent that"))
-        }
-        (OperationStatus::Rejected, _) if request.code.as_deref() == Some(LATE_SEQUENCE) => {
-            "You need not do anything: each of its keys has the same value or a later one.".to_owned()
-        }
-        (OperationStatus::Rejected, _) if request.code.as_deref() == Some(LANDED_BEFORE) => {
-            "If its value must replace the later one, send the change again with --overwrite.".to_owned()
-        }
-        (OperationStatus::Rejected, _) if series.is_some() => format!("{first} ask again."),
-        (OperationStatus::Rejected, _) => "If you still need it, correct the problem and ask again.".to_owned(),
-        _ => return None,
-    })
+    request.next_step(Reader::Command(screen.id(&request.operation_id)))
 }
 
-/// For a FAILED request that keeps its hold.
-pub fn kept_hold(request: &RequestAnswer, screen: &Screen) -> String {
-    format!("Its hold stays, so jobs cannot change its keys. To end the hold: muster release {}", screen.id(&request.operation_id))
-}
-
-/// Who has paused the partition, and why.
-pub fn pause(waits: &Waits, partition: &str) -> Option<String> {
-    let by = waits.paused_by.as_ref()?;
-    let reason = waits.pause_reason.as_ref()?;
-    let end = waits.paused_until.as_deref().map_or_else(|| "an operator resumes it".to_owned(), at);
-    Some(format!("{by} has paused `{partition}` until {end}: {reason}"))
-}
-
-/// What a request waits for.
-pub fn waiting_for(waits: &Waits, partition: &str) -> String {
-    with_warning(pause(waits, partition).unwrap_or_else(|| waits.reason.clone()), waits.warning.as_deref())
-}
-
-/// Adds why the server expects to reject the request.
-pub fn with_warning(words: String, warning: Option<&str>) -> String {
-    match warning {
-        Some(warning) => format!("{words}; {warning}"),
-        None => words,
-    }
+/// What a request waits for, and why the server expects to reject it.
+pub fn waiting_for(waits: &Waits) -> String {
+    let warning = waits.warning.as_ref().map(|warning| format!("; {warning}")).unwrap_or_default();
+    plain_times(&waits.reason) + &warning
 }
 
 /// The position and the server's estimate, to follow a sentence; empty if there is neither.
@@ -176,36 +79,6 @@ pub fn forge(url: Option<&str>) -> ForgeWords {
     ForgeWords::of_url(url.unwrap_or_default())
 }
 
-/// Explains the step of a batch, in the words of the page.
-pub fn step(step: &BatchStep, forge: ForgeWords) -> String {
-    let words = match step {
-        BatchStep::Claimed => "its changes are being prepared",
-        BatchStep::Rendered => "its commit is being made",
-        BatchStep::MergeRequestOpened => &format!("its {} is open", forge.merge_request),
-        BatchStep::Armed => "it merges when its pipeline passes",
-        BatchStep::BranchOutdated | BatchStep::UpdatingBranch => "its branch is being brought up to date",
-        BatchStep::HeadAccepted => "its branch has a new commit, which needs a pipeline",
-        BatchStep::Failing => "it is being withdrawn",
-        BatchStep::Unblocked => "an operator has unblocked it",
-        BatchStep::Merging => &format!("Muster waits for the result of a merge on {}", forge.name),
-        BatchStep::HeldByForge => "its checks have passed, but the forge does not allow the merge",
-        BatchStep::MergeRefused => "the forge refuses its merge, and Muster tries again",
-        BatchStep::ConflictSuspected => "it may conflict with the target branch",
-        BatchStep::Merged => "it is merged",
-        BatchStep::Closed => &format!("its {} is closed", forge.merge_request),
-        BatchStep::PipelineAbsent => "its pipeline has not started",
-        BatchStep::PipelineUnderway => "its pipeline is running",
-        // A batch also has this step if no check is required, and then no pipeline may have run.
-        BatchStep::PipelinePassed => "no check is pending",
-        BatchStep::PipelineFailed => "its pipeline failed",
-        BatchStep::PipelineCanceled => "its pipeline was cancelled",
-        BatchStep::PipelineSkipped => "its pipeline was skipped",
-        BatchStep::PipelineManual => "its pipeline waits for a manual job",
-        other => return other.name().replace('_', " "),
-    };
-    words.to_owned()
-}
-
 /// The limit after a slow commit, and the command that ends it.
 pub fn smaller_batches(smaller: &api::SmallerBatches, partition: &str) -> String {
     let limit = smaller.in_words(&at(&smaller.until));
@@ -217,30 +90,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_warning_follows_the_reason_or_the_pause() {
-        let waits = Waits { warning: Some("it is late".to_owned()), ..Waits::new("frozen", "a freeze".to_owned(), None) };
-        assert_eq!(waiting_for(&waits, "default"), "a freeze; it is late");
-        let waits = Waits { paused_by: Some("olga".to_owned()), pause_reason: Some("a test".to_owned()), ..waits };
-        assert_eq!(waiting_for(&waits, "default"), "olga has paused `default` until an operator resumes it: a test; it is late");
-    }
-
-    #[test]
-    fn a_request_that_changed_nothing_says_so_once() {
-        let message = Some("nothing to change: the target branch already had these values");
-        assert_eq!(cause(Some("already_applied"), message).as_deref(), message);
-        assert_eq!(cause(Some("already_applied"), None).as_deref(), Some("the target branch already had the change"));
-    }
-
-    #[test]
-    fn a_batch_that_may_have_had_no_pipeline_claims_none() {
-        assert_eq!(step(&BatchStep::PipelinePassed, forge(None)), "no check is pending");
-    }
-
-    #[test]
-    fn a_step_is_explained_in_the_words_of_its_forge() {
-        let said = |present: BatchStep, url: &str| step(&present, forge(Some(url)));
-        assert_eq!(said(BatchStep::Closed, "http://forge/a/b/-/merge_requests/1"), "its merge request is closed");
-        assert_eq!(said(BatchStep::Closed, "http://forge/a/b/pulls/1"), "its pull request is closed");
-        assert_eq!(said(BatchStep::Merging, "http://forge/a/b/pulls/1"), "Muster waits for the result of a merge on Gitea");
+    fn a_wait_has_plain_times_and_then_its_warning() {
+        let reason = "paused until 2097-02-01T00:00:00.000000Z: a test".to_owned();
+        let waits = Waits { warning: Some("it is late".to_owned()), ..Waits::new("paused", reason, None) };
+        assert_eq!(waiting_for(&waits), "paused until 2097-02-01 00:00 UTC: a test; it is late");
     }
 }

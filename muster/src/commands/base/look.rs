@@ -7,7 +7,6 @@ use model::no_target::is_no_target;
 use model::state::{Action, OperationStatus};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 
-use super::describe;
 use crate::client::failure::Failure;
 use crate::client::{Answer, Call, Client};
 
@@ -37,11 +36,6 @@ pub fn asked_for(action: &Named<Action>, subject: &str, target: &str, changes: &
         ("subject", (!is_named_by_changes).then(|| subject.to_owned())),
         ("target", (!is_change || !is_no_target(target)).then(|| target.to_owned())),
     ]
-}
-
-/// `None`: the batch has ended, so its status says all.
-pub fn present_step(batch: &BatchAnswer) -> Option<String> {
-    batch.settled_at.is_none().then(|| describe::step(&batch.step, describe::forge(batch.merge_request_url())))
 }
 
 /// One part of a path.

@@ -1,9 +1,7 @@
-//! The server's messages name members of the API. The command names the option of a mistake's field, and adds hints.
+//! The server's messages name members of the API. The command names the option of a mistake's field.
 //! It replaces nothing within a sentence, because that can contain the user's own names.
 
-use api::problems::{MistakeCode, input_errors};
-use api::sentences::advice::{Advice, advice_in};
-use edits::Advice as OfEdit;
+use api::problems::{MistakeCode, RefusalCode, input_errors};
 use model::input_error::InputError;
 use serde::Deserialize;
 
@@ -38,48 +36,9 @@ const USUAL: &Names = &[
 /// The fields whose option has the same name.
 const OPTIONS: &str = "reason project path_template issuer max_requests before_batch since newest after at status expires_before";
 
-/// The advice for a caller of the API, in the words of the command.
-fn hint(advice: Advice) -> &'static str {
-    match advice {
-        Advice::Edit(OfEdit::NamePath) => "for a file, write ./ before it",
-        Advice::Edit(OfEdit::ConfirmNewKey) => "for a key, add --was KEY:=null",
-        Advice::Edit(OfEdit::Create) => "add --create",
-        Advice::Edit(OfEdit::NameFormat) => "add --format",
-        Advice::Edit(OfEdit::NameDocument) => "add --document",
-        Advice::Edit(OfEdit::AllowAnchors) => "add --anchors",
-        Advice::SendChange => "add --change",
-        Advice::Edit(OfEdit::ConfirmBlock) => "add --was KEY:=JSON",
-        Advice::Edit(OfEdit::ConfirmNumber) => "add --was OLD",
-        Advice::Edit(OfEdit::Unset) => "remove it with KEY-",
-        Advice::Edit(OfEdit::SubmitWhole) => "use `muster submit`",
-        Advice::Edit(OfEdit::OtherFormat) => "for a file with another format, add --format",
-        Advice::Edit(OfEdit::Insist) => "write KEY:='\"TEXT\"'",
-        Advice::Edit(OfEdit::SendText) => "write KEY=TEXT",
-        Advice::Edit(OfEdit::SendNumber) => "write KEY:=NUMBER",
-        Advice::Edit(OfEdit::SendBoolean) => "write KEY:=true or KEY:=false",
-        Advice::Edit(OfEdit::NameOneStep) => "keep its double quotes, as in '\"a.b\"=TEXT'",
-        Advice::Edit(OfEdit::EditList) => "write 'KEY[+]=TEXT' or 'KEY[-]=TEXT'",
-        Advice::NameRole => "add --role",
-        Advice::NewKey => "change this --key",
-        Advice::AllowPath => "see --allow",
-        Advice::NoLimit => "give none",
-        Advice::SendReason => "add --reason",
-        Advice::OwnNumbers => "add --subject NAME",
-        Advice::Overwrite => "add --overwrite",
-        Advice::OtherKey => "leave out the old --key",
-        Advice::Release => "`muster release` ends a hold",
-        Advice::SetAndHold => "use `muster set --hold`",
-    }
-}
-
 /// A state in the server's spelling. Another word stays as it was typed, because the server's error quotes it.
 pub fn state(typed: String, states: &[impl ToString]) -> String {
     states.iter().map(ToString::to_string).find(|name| name.eq_ignore_ascii_case(&typed)).unwrap_or(typed)
-}
-
-pub fn with_hints(message: &str) -> String {
-    let hints: Vec<&str> = advice_in(message).into_iter().map(hint).collect();
-    if hints.is_empty() { message.to_owned() } else { format!("{message} (on the command line: {})", hints.join("; ")) }
 }
 
 pub fn mistakes(errors: &[InputError], names: &Names) -> String {
@@ -106,27 +65,21 @@ fn with_option(InputError { code, field, says, sentence }: &InputError, names: &
 }
 
 pub fn named(failure: &Failure, names: &Names) -> Failure {
+    if failure.facts().code == Some(RefusalCode::NeedsReason) {
+        return failure.clone().then("Add --reason TEXT.");
+    }
+
     let answer = failure.to_json();
     // A function that is invoked directly calls the list `problems`.
     let errors = ["errors", "problems"].into_iter().find_map(|list| Vec::<String>::deserialize(&answer[list]).ok()).unwrap_or_default();
-    let message = if errors.is_empty() {
-        with_hints(failure.message())
-    } else {
-        format!("nothing was done, because {}", with_hints(&mistakes(&input_errors(&errors, &answer["mistakes"]), names)))
-    };
-    failure.clone().reworded(message)
+    if errors.is_empty() {
+        return failure.clone();
+    }
+    failure.clone().reworded(format!("nothing was done, because {}", mistakes(&input_errors(&errors, &answer["mistakes"]), names)))
 }
 
 #[cfg(test)]
 mod tests {
-    use model::state::Action;
-
-    #[test]
-    fn the_cure_of_a_lost_change_gets_its_options() {
-        let said = super::with_hints(shared::read::admit::rewritten::cure(Action::Change));
-        assert!(said.ends_with("(on the command line: add --overwrite; leave out the old --key)"), "{said}");
-    }
-
     #[test]
     fn a_name_that_looks_like_a_field_stays_as_the_user_wrote_it() {
         let errors = ["attributes.role has no place in the target \"attributes.db\"", "file \"subject_id a\" is named twice"];

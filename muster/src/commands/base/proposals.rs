@@ -10,8 +10,8 @@ use model::rules::{are_enough, group_name};
 use model::state::{OwnerVerdict, ProposalStatus};
 use tokio::time::{Instant, sleep};
 
+use super::look;
 use super::pace::Pace;
-use super::{describe, look};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Call, Client};
 use crate::moment::at;
@@ -119,19 +119,10 @@ pub fn approvals(proposal: &ProposalAnswer) -> String {
 }
 
 fn reason(proposal: &ProposalAnswer) -> Option<String> {
-    describe::cause(proposal.code.as_deref(), proposal.message.as_deref())
+    proposal.why_in_words().as_deref().map(crate::moment::plain_times)
 }
 
 /// The person who sent it, or else its caller.
 pub fn requester(proposal: &ProposalAnswer) -> &str {
     proposal.requester.as_ref().unwrap_or(&proposal.requested_by)
-}
-
-/// The server calls a key a place. Only its own last line is reworded, because the others quote values.
-pub fn changes(proposal: &ProposalAnswer) -> Vec<String> {
-    let line = |line: &String| match line.strip_prefix("and a hold of these places") {
-        Some(rest) => format!("and a hold of these keys{rest}"),
-        None => line.clone(),
-    };
-    proposal.changes.iter().map(line).collect()
 }

@@ -66,7 +66,7 @@ impl Sending {
         }
         let request = look::request(client, admitted.id()).await.ok()?;
         let waits = request.details.waits.as_ref().filter(|waits| matches!(waits.code.as_str(), "paused" | "frozen"))?;
-        Some(format!("It waits, because {}", describe::waiting_for(waits, &request.partition)))
+        Some(format!("It waits, because {}", describe::waiting_for(waits)))
     }
 
     /// Prints the answer to an admitted request. `asked` describes the request, and each note gets a line below it.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use api::deploys::{HistoryEntry, HistoryPage, NO_EARLIER_VALUE, PresentValue, Rollback};
+use api::deploys::{HistoryEntry, HistoryPage, PresentValue, Rollback};
 use clap::Args;
 
 use super::past::{Parameters, file_and_key, file_and_key_for_shell, for_shell, state_in_words, tell_if_behind};
@@ -97,7 +97,8 @@ pub async fn history(client: &Client, history: History, screen: &Screen) -> Resu
                 (None, None) => ("earlier".to_owned(), String::new()),
             };
             let by = entry.by.clone().unwrap_or_else(|| "another commit".to_owned());
-            let state = entry.apply.as_ref().map(state_in_words).unwrap_or_default();
+            let states = entry.is_rollback.then(|| "rollback".to_owned()).into_iter().chain(entry.apply.as_ref().map(state_in_words));
+            let state = states.collect::<Vec<_>>().join(", ");
             [time, key, entry.value.arrow(), state, by, entry.reason.clone().unwrap_or_default(), id]
         };
         screen.table(&["MERGED", "KEY", "VALUE", "STATE", "BY", "REASON", "ID"], changes.iter().map(row));
@@ -112,8 +113,8 @@ pub async fn history(client: &Client, history: History, screen: &Screen) -> Resu
 /// Advises this command only if it can work. The plan uses the recorded history, and the command also searches the last commits.
 async fn way_back(client: &Client, query: Parameters, command: &str) -> String {
     match client.read::<Rollback>(Call { query, ..Call::get("/values/rollback") }).await {
-        Err(failure) if failure.message().starts_with(NO_EARLIER_VALUE) => {
-            format!("{NO_EARLIER_VALUE}. If an older commit has one, this goes back to it: {command}")
+        Err(failure) if failure.facts().code == Some(api::problems::RefusalCode::NoEarlierValue) => {
+            format!("{}. If an older commit has one, this goes back to it: {command}", failure.message())
         }
         Err(failure) if failure.kind() == Kind::NotFound => format!("There is no rollback: {}.", failure.message()),
         Ok(_) | Err(_) => format!("Go back: {command}"),

@@ -9,7 +9,6 @@ use serde_json::Value;
 
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
-use crate::commands::base::options;
 
 /// Most keys that `set` looks up, and the time for all of them. Each costs calls of the forge.
 pub const CHECKED_KEYS: usize = 3;
@@ -43,5 +42,5 @@ pub fn explained(failure: Failure) -> Failure {
         Ok(NoValue::Unavailable) => Kind::Unavailable,
         _ => failure.kind(),
     };
-    Failure::new(kind, options::with_hints(failure.message())).with(answer)
+    Failure::new(kind, failure.message()).with(answer)
 }

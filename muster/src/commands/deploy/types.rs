@@ -10,7 +10,6 @@ use tokio::time::{Instant, timeout_at};
 use super::present::{self, CHECK_LIMIT, CHECKED_KEYS};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Client};
-use crate::commands::base::options;
 
 const SAMPLE_PATH: &str = "sample.json";
 
@@ -35,7 +34,7 @@ pub async fn check(client: &Client, target: &str, change: &Change) -> Result<(),
             Err(_) => continue,
         };
         if let Some(refusal) = text.refusal(present.as_ref()) {
-            return Err(Failure::new(Kind::No, format!("nothing was sent: {}", options::with_hints(&refusal.to_string()))));
+            return Err(Failure::new(Kind::No, format!("nothing was sent: {refusal}")));
         }
     }
     Ok(())

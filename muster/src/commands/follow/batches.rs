@@ -6,7 +6,6 @@ use model::state::BatchStatus;
 
 use crate::client::failure::Failure;
 use crate::client::{Answer, Client};
-use crate::commands::base::look::present_step;
 use crate::commands::base::repository::{Label, label_all};
 use crate::commands::base::{lists, options};
 use crate::moment::since;
@@ -32,7 +31,7 @@ pub async fn batches(client: &Client, batches: Batches, screen: &Screen) -> Resu
     label_all(client, &mut found).await;
     screen.answer(&Answer::array(&found), |screen| {
         let row = |one: &Answer<BatchAnswer>| {
-            let step = if screen.is_terminal() { present_step(one).unwrap_or_default() } else { one.step.to_string() };
+            let step = if screen.is_terminal() { one.present_step().unwrap_or_default() } else { one.step.to_string() };
             let url = one.merge_request_url().unwrap_or_default().to_owned();
             [
                 one.batch_id.clone(),

@@ -13,7 +13,6 @@ use shared::read::operate::audit_log::PAGE_MAX;
 
 use crate::client::failure::Failure;
 use crate::client::{Answer, Client};
-use crate::commands::base::describe::code_in_words;
 use crate::commands::base::ids;
 use crate::commands::base::phrases::counted;
 use crate::commands::base::send_order::ask;
@@ -201,7 +200,7 @@ fn row(record: &Record, screen: &Screen) -> [String; 6] {
 /// The reason of a failed batch is a code and its message.
 fn reason(record: &Record) -> Option<String> {
     match record.after["fail_code"].as_str() {
-        Some(code) if record.action == "begin_fail" => code_in_words(Some(code), record.reason.as_deref()),
+        Some(code) if record.action == "begin_fail" => model::codes::in_words(Some(code), record.reason.as_deref()),
         _ => record.reason.clone(),
     }
 }
@@ -263,8 +262,7 @@ mod tests {
                 words
             );
         }
-        let failed =
-            json!({ "action": "begin_fail", "reason": "pipeline_failed: http://ci/1", "after": { "fail_code": "pipeline_failed" } });
+        let failed = json!({ "action": "begin_fail", "reason": "http://ci/1", "after": { "fail_code": "pipeline_failed" } });
         assert_eq!(
             row(&Record::deserialize(failed).expect("a record"), &Screen::new(crate::screen::Output::Json))[5],
             "the pipeline failed: http://ci/1"

@@ -1,4 +1,4 @@
-//! `muster show`: shows a request, a proposal or a batch.
+//! `muster show`: shows a request, a proposal, a promotion or a batch.
 
 use api::batches::{BatchAnswer, Member};
 use api::requests::RequestAnswer;
@@ -8,10 +8,12 @@ use shared::read::values::LISTED_MAX;
 
 use crate::client::failure::Failure;
 use crate::client::{Answer, Client};
+use crate::commands::base::access_list::with_afterwards;
 use crate::commands::base::apply;
 use crate::commands::base::describe::{self, joined};
 use crate::commands::base::ids::{Id, id_or_batch};
-use crate::commands::base::look::{asked_for, batch, merge_commit, present_step};
+use crate::commands::base::look::{asked_for, batch, merge_commit};
+use crate::commands::base::promotions;
 use crate::commands::base::proposals::{self, RequestOrProposal};
 use crate::commands::base::repository::{Label, Served};
 use crate::moment::at;
@@ -19,11 +21,15 @@ use crate::screen::Screen;
 
 #[derive(Debug, Args)]
 pub struct Show {
-    /// Id of a request or a proposal (its beginning or end is enough), or number of a batch
+    /// Id of a request or a proposal (its beginning or end is enough), id of a promotion, or number of a batch
     id: String,
 }
 
 pub async fn show(client: &Client, show: &Show, screen: &Screen) -> Result<(), Failure> {
+    if let Some(promotion) = promotions::find(client, &show.id).await? {
+        screen.answer(&promotion.json, |screen| promotions::show(&promotion, screen));
+        return Ok(());
+    }
     let id = match id_or_batch(client, &show.id).await? {
         Id::RequestOrProposal(id) => id,
         Id::Batch(number) => {
@@ -57,7 +63,7 @@ fn show_request(one: &Answer<RequestAnswer>, commit: Option<String>, screen: &Sc
         ("why", describe::reason(one)),
         ("failed job", details.failed_job.as_ref().map(|job| [&[job.title()][..], &job.lines].concat().join("; "))),
         ("superseded by", one.superseded_by.clone()),
-        ("waits", details.waits.as_ref().map(|waits| describe::waiting_for(waits, &one.partition) + &describe::outlook(waits))),
+        ("waits", details.waits.as_ref().map(|waits| describe::waiting_for(waits) + &describe::outlook(waits))),
         ("next", describe::next_step(one, screen)),
     ];
     facts.extend(asked_for(&one.action, &one.subject_id, &one.target_key, changes));
@@ -73,7 +79,7 @@ fn show_request(one: &Answer<RequestAnswer>, commit: Option<String>, screen: &Sc
     facts.extend([
         ("kept a later value", joined(&details.skipped, "; ")),
         ("access", one.binding.as_ref().map(|access| access.status.to_string())),
-        ("expires", one.expires_at.as_deref().map(at)),
+        ("expires", one.expires_at.as_deref().map(|end| with_afterwards(at(end), &details.afterwards))),
         ("asked by", Some(one.origin.requester.as_ref().unwrap_or(&one.requested_by).clone())),
         ("reason", one.origin.reason.clone()),
         ("rule", one.origin.rule.clone().map(|rule| if one.origin.break_glass { format!("{rule} (break-glass)") } else { rule })),
@@ -95,10 +101,10 @@ fn show_batch(one: &Answer<BatchAnswer>, screen: &Screen) {
     screen.facts(&[
         ("batch", Some(one.batch_id.clone())),
         ("status", Some(one.status.to_string())),
-        ("why", describe::reason_of_batch(one)),
+        ("why", one.why_in_words()),
         ("repository", Label::of(&one.json).words()),
         ("partition", Some(one.partition.clone())),
-        ("step", present_step(one)),
+        ("step", one.present_step()),
         (describe::forge(one.merge_request_url()).merge_request, one.merge_request_url().map(str::to_owned)),
         ("branch", Some(one.branch.clone())),
         ("started", Some(at(&one.created_at))),

@@ -2,12 +2,13 @@
 
 use api::waits::Wait;
 use api::{ActiveBatch, ForgeView, PartitionStatus, Paused, StatusView};
+use model::codes;
 use model::state::ForgeState;
 
 use crate::client::failure::Failure;
 use crate::client::{Call, Client};
 use crate::commands::base::apply;
-use crate::commands::base::describe::{self, code_in_words, smaller_batches};
+use crate::commands::base::describe::smaller_batches;
 use crate::moment::{ago, at};
 use crate::screen::Screen;
 
@@ -50,10 +51,6 @@ fn forge_trouble(forge: &ForgeView) -> String {
     format!("{} is {}{detail}{again}", forge.forge, forge.state)
 }
 
-fn step_in_words(batch: &ActiveBatch) -> String {
-    describe::step(&batch.step, describe::forge(batch.merge_request.as_ref().and_then(|opened| opened.url.as_deref())))
-}
-
 fn partition_row(one: &PartitionStatus, screen: &Screen) -> Vec<String> {
     let of_batch = |cell: fn(&ActiveBatch) -> String| one.active_batch.as_ref().map(cell).unwrap_or_default();
     vec![
@@ -61,7 +58,7 @@ fn partition_row(one: &PartitionStatus, screen: &Screen) -> Vec<String> {
         one.waiting.to_string(),
         one.oldest_waiting_age_s.map(ago).unwrap_or_default(),
         of_batch(|batch| format!("{} {}", batch.status, batch.batch_id)),
-        if screen.is_terminal() { of_batch(step_in_words) } else { of_batch(|batch| batch.step.to_string()) },
+        if screen.is_terminal() { of_batch(ActiveBatch::present_step) } else { of_batch(|batch| batch.step.to_string()) },
         of_batch(|batch| ago(batch.progress_age_s)),
         format!("{} {}", one.project, one.target_branch),
         notes(one),
@@ -80,9 +77,9 @@ fn notes(one: &PartitionStatus) -> String {
     let closed = one.closed_at.as_ref().map(|_| "closed".to_owned());
     let frozen = one.frozen.as_ref().map(|frozen| format!("frozen until {}", frozen.until_local));
     let of_batch = one.active_batch.as_ref().and_then(|batch| match Wait::of_batch(batch) {
-        Wait::Operator { is_failing: false } => Some(format!("BLOCKED until an operator acts: {}", code_in_words(batch.cause(), None)?)),
+        Wait::Operator { is_failing: false } => Some(format!("BLOCKED until an operator acts: {}", codes::in_words(batch.cause(), None)?)),
         Wait::Withdrawal | Wait::Operator { is_failing: true } => {
-            Some(format!("the batch is failing: {}", code_in_words(batch.cause(), None)?))
+            Some(format!("the batch is failing: {}", codes::in_words(batch.cause(), None)?))
         }
         Wait::Opening { has_failed: true } => Some("the forge refuses the batch or does not answer; `muster why` has its answer".into()),
         _ => None,

@@ -2,14 +2,14 @@
 //!
 //! An operator gets the explanation of the action `why`. Each other caller gets the facts that the API tells it.
 
-mod operator;
-
 use api::batches::BatchAnswer;
 use api::proposals::ProposalAnswer;
 use api::requests::RequestAnswer;
-use api::{WhyAbout, WhyAnswer, WhyQuestion};
+use api::{PendingEffect, WhyAbout, WhyAnswer, WhyQuestion};
 use clap::Args;
-use model::state::{BatchStatus, ProposalStatus};
+use model::ids::OperationId;
+use model::state::ProposalStatus;
+use shared::outbox::kind;
 
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Client};
@@ -17,7 +17,7 @@ use crate::commands::base::ids::{Id, id_or_batch};
 use crate::commands::base::proposals::{self, RequestOrProposal};
 use crate::commands::base::repository::Served;
 use crate::commands::base::{apply, describe, look};
-use crate::moment::at;
+use crate::moment::{at, plain_times, seconds_until};
 use crate::screen::Screen;
 
 #[derive(Debug, Args)]
@@ -44,7 +44,7 @@ async fn of_batch(client: &Client, number: &str, screen: &Screen) -> Result<(), 
         Ok(mut answer) => {
             let partition = answer.typed.why.facts.as_ref().and_then(|facts| facts.partition.as_deref());
             name_repository(client, partition, &mut answer.json, screen).await;
-            screen.answer(&answer.json, |screen| operator::tell(&answer.why, number, None, screen));
+            screen.answer(&answer.json, |screen| tell_operator(&answer.why, None, screen));
         }
         Err(failure) if failure.kind() == Kind::SignIn => {
             let mut batch = look::batch(client, number).await?;
@@ -68,13 +68,11 @@ async fn of_request(client: &Client, id: &str, screen: &Screen) -> Result<(), Fa
         Err(failure) => Err(failure),
     };
     let id = request.as_ref().map_or(id, |request| &request.operation_id).to_owned();
-    match (ask_as_operator(client, WhyAbout::Request(id.clone())).await, request) {
+    match (ask_as_operator(client, WhyAbout::Request(id)).await, request) {
         (Ok(mut answer), request) => {
             let partition = request.as_ref().ok().map(|request| request.partition.as_str());
             name_repository(client, partition, &mut answer.json, screen).await;
-            screen.answer(&answer.json, |screen| {
-                operator::tell(&answer.why, screen.id(&id), request.as_ref().ok().map(|request| &request.typed), screen)
-            });
+            screen.answer(&answer.json, |screen| tell_operator(&answer.why, request.as_ref().ok().map(|request| &request.typed), screen));
         }
         (Err(failure), Ok(_)) if failure.kind() == Kind::Unavailable => return Err(failure),
         (Err(_), Ok(mut request)) => {
@@ -90,10 +88,60 @@ async fn ask_as_operator(client: &Client, about: WhyAbout) -> Result<Answer<WhyA
     client.read_order(&WhyQuestion { about }).await
 }
 
+/// `request` is `None` for a batch, and if the API does not know the operator.
+fn tell_operator(why: &api::Why, request: Option<&RequestAnswer>, screen: &Screen) {
+    // A pause, a freeze or another batch can be older than the request that waits for it.
+    let since = why.since.as_deref().map(|since| request.map_or(since, |request| since.max(&request.created_at)));
+    let since = since.map(|since| format!(" since {}", at(since))).unwrap_or_default();
+    let outlook = request.and_then(|request| request.details.waits.as_ref()).map(describe::outlook).unwrap_or_default();
+    screen.state(&format!("{}{since}: {}{outlook}", why.status, plain(&why.reason, screen)));
+
+    if let Some(changes) = describe::joined(&why.changes, "; ") {
+        screen.say(&format!("It changes {changes}"));
+    }
+    if let Some(request) = request {
+        tell_effect(request, screen);
+    }
+    if let Some(job) = request.and_then(|request| request.details.failed_job.as_ref()) {
+        screen.say(&format!("Failed job: {}", job.title()));
+        job.lines.iter().for_each(|line| screen.say(&format!("  | {line}")));
+    }
+    if why.code != "ended" {
+        screen.say(&format!("Next: {}", plain(&why.next, screen)));
+    }
+    why.pending.iter().for_each(|effect| screen.say(&still_to_do(effect)));
+}
+
+/// A sentence of the server, with the ids and the times that the user knows.
+fn plain(sentence: &str, screen: &Screen) -> String {
+    let words: Vec<&str> = sentence.split(' ').map(|word| if OperationId::parse(word).is_ok() { screen.id(word) } else { word }).collect();
+    plain_times(&words.join(" "))
+}
+
+fn still_to_do(effect: &PendingEffect) -> String {
+    let what = match effect.kind.as_str() {
+        kind::OPEN_MERGE_REQUEST => "open the batch on the forge".to_owned(),
+        kind::ARM_MERGE => "let the forge merge the batch".to_owned(),
+        kind::DISARM_MERGE => "stop the forge from merging the batch".to_owned(),
+        kind::WITHDRAW_MERGE_REQUEST => "close the batch on the forge".to_owned(),
+        kind::DELETE_BRANCH => "delete the branch of the batch".to_owned(),
+        kind::START_ROUND => "start the next round".to_owned(),
+        other => other.replace('_', " "),
+    };
+    let error = effect.last_error.as_ref().map(|error| format!(" Attempt {} failed: {error}", effect.attempts)).unwrap_or_default();
+    match &effect.given_up_at {
+        Some(time) => format!("At {}, Muster gave up trying to {what}.{error}", at(time)),
+        None if seconds_until(&effect.due_at).is_some_and(|seconds| seconds > 0) => {
+            format!("Muster will {what} at {}.{error}", at(&effect.due_at))
+        }
+        None => format!("Muster will {what} as soon as it can.{error}"),
+    }
+}
+
 fn tell_request(request: &RequestAnswer, screen: &Screen) {
     let status = &request.status;
     if let Some(waits) = &request.details.waits {
-        screen.state(&format!("{status}: {}{}", describe::waiting_for(waits, &request.partition), describe::outlook(waits)));
+        screen.state(&format!("{status}: {}{}", describe::waiting_for(waits), describe::outlook(waits)));
         return screen.say(&format!("Follow it: muster watch {}", screen.id(&request.operation_id)));
     }
     let since = at(request.settled_at.as_ref().unwrap_or(&request.updated_at));
@@ -125,19 +173,15 @@ fn tell_proposal(proposal: &ProposalAnswer, screen: &Screen) {
     if proposals::lacks_owners(proposal) {
         return screen.say(&format!("To withdraw it: muster withdraw {}", screen.id(&proposal.proposal_id)));
     }
-    if let Some(pause) = proposal.waits.as_ref().and_then(|waits| describe::pause(waits, &proposal.partition)) {
-        screen.say(&format!("After the approval it waits longer, because {pause}"));
+    if let Some(warning) = proposal.waits.as_ref().and_then(|waits| waits.warning.as_ref()) {
+        screen.say(&format!("Note: {}", plain_times(warning)));
     }
     let who = if proposal.may_decide { "You can decide" } else { "Ask an owner to run" };
     screen.say(&format!("{who}: muster approve {}", screen.id(&proposal.proposal_id)));
 }
 
 fn tell_batch(batch: &BatchAnswer, screen: &Screen) {
-    let step = || describe::step(&batch.step, describe::forge(batch.merge_request_url()));
-    let reason = match describe::reason_of_batch(batch) {
-        None if batch.status == BatchStatus::Running => Some(step()),
-        reason => reason,
-    };
+    let reason = batch.why_in_words().or_else(|| batch.present_step());
     screen.state(&format!("{}{}", batch.status, after_colon(reason)));
     if batch.needs_operator() {
         screen.say("An operator must check it.");

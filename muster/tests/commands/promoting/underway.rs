@@ -47,7 +47,7 @@ async fn a_promotion_replaces_a_waiting_one_that_the_source_has_taken_back() {
     shop.send_promotion("v1 → v2").await;
 
     shop.push("staging/cart", "imageTag: v1\n").await;
-    let second = shop.send_promotion("Warning: v1 is lower than v2").await;
+    let second = shop.send_promotion("Note: v1 is lower than v2").await;
     shop.expect("olga", "resume -m done", 0, "").await;
     shop.expect("olga", &format!("watch {second}"), 0, "").await;
     assert_eq!(shop.text("prod/cart"), "imageTag: v1");
@@ -62,6 +62,17 @@ async fn a_service_with_a_hotfix_is_left_out() {
     assert_eq!([shop.text("prod/cart"), shop.text("prod/mail")], ["imageTag: v1-fix", "imageTag: v5"]);
 
     shop.deploy("staging/cart", "v2").await;
+    shop.promote("olga", "cart --yes --wait", 0, "Promoted 1 service").await;
+}
+
+#[tokio::test]
+async fn a_higher_version_from_before_the_hotfix_is_left_out_too() {
+    let shop = Shop::new(&[("staging/cart", "imageTag: 1.4.0\n"), ("prod/cart", "imageTag: 1.4.0\n")]).await;
+    shop.deploy("staging/cart", "1.5.0").await;
+    shop.push("prod/cart", "imageTag: 1.4.1-hotfix\n").await;
+    shop.promote("olga", "cart --yes", 1, "prod has the hotfix 1.4.1-hotfix, which staging never had, and 1.5.0 would undo it").await;
+
+    shop.deploy("staging/cart", "1.5.1").await;
     shop.promote("olga", "cart --yes --wait", 0, "Promoted 1 service").await;
 }
 
@@ -105,17 +116,9 @@ async fn a_rollback_of_a_service_undoes_one_commit_in_all_its_files() {
 }
 
 #[tokio::test]
-async fn both_plans_warn_if_flux_writes_the_value_too() {
-    let marked = "imageTag: v1 # {\"$imagepolicy\": \"apps:cart:tag\"}\n";
-    let shop = Shop::new(&[("staging/cart", "imageTag: v2\n"), ("prod/cart", marked)]).await;
-    shop.promote("olga", "cart --yes --wait", 0, "Warning: Flux also writes envs/prod/cart/values.yaml imageTag").await;
-    shop.expect("olga", "rollback cart --env prod --dry-run", 0, "flux suspend image update").await;
-}
-
-#[tokio::test]
 async fn an_anchor_and_a_broken_file_get_their_cures() {
     let shop = Shop::new(&[("staging/cart", "imageTag: v2\n"), ("prod/cart", "imageTag: &v v1\nlabel: *v\n")]).await;
-    shop.promote("olga", "cart --yes", 1, "add --anchors").await;
+    shop.promote("olga", "cart --yes", 1, "--anchors").await;
     shop.promote("olga", "cart --yes --anchors --wait", 0, "label is an alias, and changes too").await;
     shop.push("staging/cart", "imageTag: v3\nlabel: v2\n").await;
     shop.promote("olga", "cart --yes --anchors", 1, "would change too, but staging has v2 there").await;
@@ -150,8 +153,7 @@ async fn a_digest_goes_with_its_tag_between_a_container_and_a_kustomization() {
     ])
     .await;
 
-    let done = shop.promote("olga", "--all --yes --wait", 0, "Promoted 2 services").await;
-    assert!(!done.err.contains("Stays behind"), "{done:?}");
+    shop.promote("olga", "--all --yes --wait", 0, "Promoted 2 services").await;
     let texts =
         ["apps/cart/prod/a.yaml", "apps/mail/prod/kustomization.yaml"].map(|path| shop.journey.file_on_main(path).expect("the file"));
     assert_eq!(texts, [container("v2@sha256:22"), images("v2")]);

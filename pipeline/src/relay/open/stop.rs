@@ -97,7 +97,7 @@ impl Relay {
                 self.fail_unopened(batch, BeginFail { awaited_work, ..without_blame(FILE_UNREAD, message) }).await
             }
             Stop::PartitionStopped { code } => {
-                self.fail_unopened(batch, without_blame(code, format!("{code}: `muster doctor` lists them"))).await
+                self.fail_unopened(batch, without_blame(code, "`muster doctor` lists them".to_owned())).await
             }
             Stop::TargetMoved { how } => self.fail_unopened(batch, without_blame(TARGET_MOVED, how)).await,
             Stop::CheckTooSlow { files } => {

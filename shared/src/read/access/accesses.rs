@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use model::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
-use model::request::OFFBOARD_REASON;
 use model::rows::FromRow;
 use model::state::{AccessStatus, Action, OperationStatus};
 use serde_json::json;
@@ -67,7 +66,7 @@ const READ_NEWER_REVOKE: &str = sql!(
 const READ_NEWER_OFFBOARD: &str = sql!(
     "/* accesses.read_newer_offboard */ \
     SELECT 1 FROM binding b FORCE INDEX (PRIMARY) STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = b.operation_id \
-    WHERE b.subject_id = ? AND b.target_key = ? AND o.action = {Action::Revoke} AND o.reason LIKE ? AND o.operation_id > ?"
+    WHERE b.subject_id = ? AND b.target_key = ? AND o.action = {Action::Revoke} AND o.is_offboard = 1 AND o.operation_id > ?"
 );
 
 const READ_ACCESSES: &str = sql!(
@@ -152,5 +151,5 @@ pub async fn is_offboarded_since(
     target: &TargetKey,
     request: &OperationId,
 ) -> Result<bool, StoreError> {
-    Ok(store.first::<(i64,)>(READ_NEWER_OFFBOARD, (subject, target, format!("{OFFBOARD_REASON}%"), request)).await?.is_some())
+    Ok(store.first::<(i64,)>(READ_NEWER_OFFBOARD, (subject, target, request)).await?.is_some())
 }

@@ -1,12 +1,13 @@
 //! What the pipeline has said about a request that it has failed, for its requester.
 
 use api::FailedJob;
+use api::requests::Details;
 use model::decide::settle::settlement::PIPELINE_FAILED;
 use model::state::OperationStatus;
 
 use crate::error::StoreError;
 use crate::read::admit::requests::RequestView;
-use crate::read::claim::failures::series_around;
+use crate::read::claim::failures::other_pipelines;
 use crate::read::view::from_json;
 use crate::store::Store;
 
@@ -28,9 +29,14 @@ pub async fn failed_job(store: &Store, request: &RequestView) -> Result<Option<F
     Ok(Some(job))
 }
 
-/// The number of pipelines that have failed in a row around a convicted request, if some of them did not have it.
-pub async fn failed_in_a_row(store: &Store, request: &RequestView) -> Result<Option<u64>, StoreError> {
-    if is_convicted(request) { series_around(store, &request.operation_id).await } else { Ok(None) }
+/// Adds what the other pipelines say about a convicted request.
+pub async fn add_other_pipelines(store: &Store, request: &RequestView, details: &mut Details) -> Result<(), StoreError> {
+    if is_convicted(request) {
+        let others = other_pipelines(store, &request.operation_id).await?;
+        details.failed_in_a_row = others.failed_in_a_row;
+        details.has_later_pass = Some(others.has_later_pass);
+    }
+    Ok(())
 }
 
 fn is_convicted(request: &RequestView) -> bool {

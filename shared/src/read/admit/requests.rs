@@ -2,9 +2,7 @@
 
 use api::MergeRequestView;
 use api::lists::Listed;
-use model::codes::ROUND_DIED;
 use model::columns::{by_code, truth};
-use model::decide::values::order::{LANDED_BEFORE, LATE_SEQUENCE};
 use model::ids::{BatchId, OperationId, Principal, SubjectId, TargetKey};
 use model::secrets::Audience;
 use model::state::{AccessStatus, Action, OperationStatus};
@@ -103,49 +101,6 @@ impl RequestView {
     /// Whether it passes a freeze, and a pause that spares revokes.
     pub fn revokes(&self) -> bool {
         self.action == Action::Revoke || self.requested_by == Principal::expiry().as_str()
-    }
-
-    /// What a caller of the API can do after it failed or was rejected. `failed_in_a_row`: as in [`api::requests::Details`].
-    pub fn next(&self, failed_in_a_row: Option<u64>) -> Option<String> {
-        let first = match failed_in_a_row {
-            Some(count) => format!("{}; when the pipeline works,", api::series_in_words(count)),
-            None => "correct the problem in message and".to_owned(),
-        };
-        Some(match (self.status, self.action) {
-            (OperationStatus::Failed, _) if self.withdraw_requested => {
-                "nothing: Muster closes the request when Git confirms that its change is not on the target branch".to_owned()
-            }
-            (OperationStatus::Failed, _) if self.keeps_hold => format!(
-                "its hold stays, and still stops other changes of its places; {first} send the change again with hold and a new \
-                 Idempotency-Key; to end the hold, send DELETE /holds/{{operation_id}}, or withdraw this request"
-            ),
-            (OperationStatus::Failed, Action::Grant) => format!(
-                "{first} send the grant again with a new Idempotency-Key, which closes this request; or withdraw this request with DELETE"
-            ),
-            (OperationStatus::Failed, Action::Change) => {
-                format!("{first} send a new change of the same places, which closes this request; or withdraw this request with DELETE")
-            }
-            (OperationStatus::Failed, Action::Revoke) if self.code.as_deref() == Some(ROUND_DIED) => {
-                "ask an operator to recover the revoke: the access still exists, and Muster does not try this revoke again by itself"
-                    .to_owned()
-            }
-            (OperationStatus::Failed, Action::Revoke) => {
-                "wait: the access still exists, and Muster tries the revoke again; to keep the access, withdraw the revoke with DELETE"
-                    .to_owned()
-            }
-            (OperationStatus::Closed, _) if self.may_return => {
-                "nothing: if the newer request does not land, Muster sends this value again; to prevent that, withdraw this request"
-                    .to_owned()
-            }
-            (OperationStatus::Rejected, _) if self.code.as_deref() == Some(LATE_SEQUENCE) => {
-                "nothing: each of its places has the same value or a later one".to_owned()
-            }
-            (OperationStatus::Rejected, _) if self.code.as_deref() == Some(LANDED_BEFORE) => {
-                "if its value must replace the later one, send the change again with overwrite and a new Idempotency-Key".to_owned()
-            }
-            (OperationStatus::Rejected, _) => format!("{first} send the request again with a new Idempotency-Key"),
-            _ => return None,
-        })
     }
 
     /// Result of the wish to withdraw it, if its batch decides or has decided about that.

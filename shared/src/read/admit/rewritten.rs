@@ -81,6 +81,8 @@ pub fn cure(action: Action) -> &'static str {
     match action {
         Action::Revoke => "to remove the access, revoke it again",
         Action::Grant => "to get the access, ask for it again",
-        Action::Change => "to land the value, start a new job, or send it with \"overwrite\": true and another idempotency key",
+        Action::Change => {
+            "to land the value, start a new job, or send it with \"overwrite\": true and another idempotency key (command line: --overwrite, without the old --key)"
+        }
     }
 }

@@ -7,7 +7,7 @@ use model::decide::claim::render::Members;
 use model::decide::values::Kept;
 use model::ids::{BatchId, OperationId, PartitionKey, Principal, SubjectId};
 use model::request::ChangedPlace;
-use model::request::{Change, FileEdit, GrantChange, OFFBOARD_REASON, Purpose, RevokeChange, Touched, Undoing, place_of, undo};
+use model::request::{Change, FileEdit, GrantChange, Purpose, RevokeChange, Touched, Undoing, place_of, undo};
 use model::rows::FromRow;
 use model::state::Action;
 use places::Access;
@@ -28,7 +28,7 @@ const CONTENT_CHUNK: usize = 50;
 const READ_CONTENTS: &str = sql!(
     "/* changes.read_contents */ \
     SELECT request.operation_id, content.content, request.partition_key, request.subject_id, request.target_key, request.action, \
-        request.requested_by, request.reason, granted.operation_id AS granted_by, granted_content.content AS granted, \
+        request.requested_by, request.is_offboard, granted.operation_id AS granted_by, granted_content.content AS granted, \
         COALESCE(granted.status = {OperationStatus::Merged}, 0) AS is_granted, target.closed_at IS NOT NULL AS is_target_closed, \
         request.action = {Action::Grant} AND 0 < (SELECT COUNT(*) FROM merge_batch_member earlier FORCE INDEX (idx_operation) \
             STRAIGHT_JOIN merge_batch batch FORCE INDEX (PRIMARY) ON batch.id = earlier.batch_id \
@@ -98,7 +98,7 @@ struct Row {
     target_key: String,
     action: Action,
     requested_by: String,
-    reason: Option<String>,
+    is_offboard: bool,
     granted_by: Option<OperationId>,
     granted: Option<String>,
     is_granted: bool,
@@ -264,8 +264,7 @@ fn complete_revoke(revoke: &mut RevokeChange, granted: Option<&GrantChange>, row
     revoke.purpose = Some(Purpose { shared, other_names, ..Purpose::of(row.access()) });
     if is_undo {
         let needs_file = row.is_granted && !row.is_target_closed && found.is_none_or(GrantChange::is_empty);
-        let is_offboard = row.reason.as_ref().is_some_and(|reason| reason.starts_with(OFFBOARD_REASON));
-        revoke.undoing = Some(Undoing { needs_file, is_offboard });
+        revoke.undoing = Some(Undoing { needs_file, is_offboard: row.is_offboard });
     }
 }
 

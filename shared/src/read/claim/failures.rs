@@ -142,19 +142,32 @@ pub async fn failed_pipelines(store: &Store) -> Result<BTreeMap<PartitionKey, Fa
     Ok(all)
 }
 
-/// The number of pipelines that have failed in a row around the last batch of a request. `None` if the request was in all of their
-/// batches, because it can then be the only cause.
-pub(crate) async fn series_around(store: &Store, request: &OperationId) -> Result<Option<u64>, StoreError> {
+/// What the other pipelines of its partition say about a request that has failed its own.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct OtherPipelines {
+    /// How many have failed in a row around its last batch. `None` if the request was in all of them, because it can then be the only cause.
+    pub failed_in_a_row: Option<u64>,
+    /// One has passed after that row. Without a row, one that has passed between two failures of the request counts too.
+    pub has_later_pass: bool,
+}
+
+pub(crate) async fn other_pipelines(store: &Store, request: &OperationId) -> Result<OtherPipelines, StoreError> {
     let own: Vec<(BatchId, PartitionKey, Moment)> = store.rows(LIST_BATCHES_OF_REQUEST, (request,)).await?;
-    let Some((_, partition, claimed_at)) = own.first() else { return Ok(None) };
+    let Some((_, partition, claimed_at)) = own.first() else { return Ok(OtherPipelines::default()) };
+    let is_own = |batch: &RecentBatch| own.iter().any(|(id, ..)| *id == batch.id);
 
-    let mut failed = Vec::new();
-    for nearest_first in [READ_BATCHES_BEFORE, READ_BATCHES_AFTER] {
-        failed.extend(failed_until_pass(store.rows(nearest_first, (partition, claimed_at, BATCHES_MIN)).await?));
+    // In both lists, the nearest batch is the first.
+    let before: Vec<RecentBatch> = store.rows(READ_BATCHES_BEFORE, (partition, claimed_at, BATCHES_MIN)).await?;
+    let after: Vec<RecentBatch> = store.rows(READ_BATCHES_AFTER, (partition, claimed_at, BATCHES_MIN)).await?;
+    let has_pass_after = after.iter().any(|batch| batch.has_passed);
+    let has_pass_between = before.iter().skip_while(|batch| !batch.has_passed).any(|batch| is_own(batch) && batch.has_failed_pipeline());
+
+    let mut failed = failed_until_pass(before);
+    failed.extend(failed_until_pass(after));
+    if failed.iter().all(is_own) {
+        return Ok(OtherPipelines { failed_in_a_row: None, has_later_pass: has_pass_after || has_pass_between });
     }
-
-    let has_other_cause = failed.iter().any(|batch| own.iter().all(|(id, ..)| *id != batch.id));
-    Ok(has_other_cause.then_some(failed.len() as u64))
+    Ok(OtherPipelines { failed_in_a_row: Some(failed.len() as u64), has_later_pass: has_pass_after })
 }
 
 fn failed_until_pass(batches: Vec<RecentBatch>) -> Vec<RecentBatch> {

@@ -89,7 +89,7 @@ pub async fn situation(store: &Store, partition: &str, operation: Option<&Operat
         Some(details) => Some((active_batch_from(&batch, merge_request)?, details)),
         None => None,
     };
-    let facts = Situation { batch, ..from_json(NAME, &facts)? };
+    let facts = Situation { partition: partition.to_owned(), batch, ..from_json(NAME, &facts)? };
     // Commands that wait ask each second, so the usual case needs no second statement.
     if !may_be_stopped {
         return Ok(facts);
@@ -230,7 +230,10 @@ pub async fn proposal_waits_for(store: &Store, proposal: &ProposalAnswer) -> Res
     let reason = format!("{outlook}; approvals so far: {} of {}", proposal.given, proposal.needed);
     let waits = Waits::new("approval", reason, None);
     Ok(Some(match situation(store, &proposal.partition, None).await?.paused {
-        Some(pause) => waits.with_pause(&pause),
-        None => waits,
+        Some(pause) if !pause.is_outage() => {
+            let warning = format!("after the approval it waits longer, because {}", pause.for_requester().in_words(&proposal.partition));
+            Waits { warning: Some(warning), ..waits.with_pause(&pause) }
+        }
+        _ => waits,
     }))
 }

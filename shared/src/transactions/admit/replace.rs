@@ -33,7 +33,7 @@ const CLOSE_READ_CHANGES: &str = sql!(
         version BIGINT UNSIGNED PATH '$.version', successor VARCHAR(36) PATH '$.by')) AS asked \
     STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = asked.operation_id \
     SET request.status = {OperationStatus::Closed}, request.code = 'superseded', request.superseded_by = asked.successor, \
-        request.message = CONCAT('the newer request ', asked.successor, ' sets the same places'), \
+        request.message = CONCAT('the newer request ', asked.successor, ' sets the same keys'), \
         request.settled_at = CURRENT_TIMESTAMP(6), request.updated_at = CURRENT_TIMESTAMP(6), request.version = request.version + 1 \
     WHERE request.version = asked.version"
 );

@@ -66,7 +66,7 @@ async fn the_others_go_on_with_new_requests_and_the_named_one_fails_alone() {
     let lines = shown().await["failed_job"]["lines"].to_string();
     assert!(lines.contains("<b>forgotten-") && !lines.contains("Quill"), "{lines}");
     order(&journey, json!({ "action": "set_partition", "partition": "default", "log_lines": 0 })).await;
-    assert_eq!(shown().await["failed_job"], json!({ "name": "check", "url": job["url"], "lines": [] }));
+    assert_eq!(shown().await["failed_job"], json!({ "name": "check", "url": job["url"], "lines": [], "names_file": true }));
 }
 
 #[tokio::test]

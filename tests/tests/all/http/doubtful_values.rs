@@ -93,7 +93,7 @@ async fn a_repeated_request_repeats_its_warning_without_the_value() {
     let api = Api::of(&world);
     let body = change(Some("shop"), "access/shop.yaml", "logTag", &json!("hunter2-{{.Tag}}"));
     let warning = "change.edits[0]: the value of logTag has a template, which was not replaced; check its quotes; \
-        Muster rejects the request, unless the present value has this form too; if you mean this value, send \"insist\": true";
+        Muster rejects the request, unless the present value has this form too; if you mean this value, send \"insist\": true (command line: KEY:='\"TEXT\"')";
 
     for status in [201, 200] {
         let answer = api.post(ALICE, "k", &body).await;
@@ -108,7 +108,7 @@ fn a_tag_whose_digits_helm_changes_is_refused_unless_it_is_a_text() {
         model::request::Request::parse(body.as_bytes()).err().unwrap_or_default()
     };
     let mistake = "change.edits[0]: the value of image.tag is a number whose digits Helm changes, for example 1.10 to 1.1; \
-        put it in quotes; to keep this value, send \"insist\": true";
+        put it in quotes; to keep this value, send \"insist\": true (command line: KEY:='\"TEXT\"')";
 
     for number in ["1.10", "3.0", "12e3", "20270104"] {
         assert_eq!(mistakes(number), [mistake], "{number}");

@@ -62,9 +62,11 @@ fn a_requester_sees_why_and_how_long_a_request_waits() {
     let paused = Situation { paused: Some(pause), pause_s: Some(60), ..Situation::default() };
     for (situation, is_member, code, said, about_s) in [
         (Situation::default(), false, "next_round", "the next round", Some(300)),
-        (paused.clone(), false, "paused", "ends by itself", Some(360)),
+        (paused.clone(), false, "paused", "olga has paused", Some(360)),
         (Situation { pause_s: None, ..paused.clone() }, false, "paused", "until an operator resumes it", None),
         (batch("armed"), false, "batch_before", "the next batch takes the request", Some(500)),
+        (with("armed", json!({ "age_s": 301 })), false, "batch_before", "batch 7 must end first", None),
+        (Situation { batch: with("armed", json!({ "age_s": 301 })).batch, ..paused.clone() }, false, "paused", "a test", None),
         (batch("armed"), true, "pipeline", "merges when its pipeline passes", Some(200)),
         (with("armed", json!({ "age_s": 400 })), true, "pipeline", "its batch 7", None),
         (Situation { paused: paused.paused.clone(), ..batch("armed") }, true, "pipeline", "its batch 7", Some(200)),
@@ -72,8 +74,8 @@ fn a_requester_sees_why_and_how_long_a_request_waits() {
         (batch("merge_refused"), true, "forge_away", "the forge refuses its merge", None),
         (batch("waits_for_approval"), true, "people", "approval", None),
         (with("armed", json!({ "status": "BLOCKED" })), true, "operator", "until an operator has checked it", None),
-        (with("failing", json!({ "fail_code": "aborted" })), false, "failing_batch", "being withdrawn", None),
-        (with("failing", json!({ "status": "BLOCKED", "fail_code": "requeued" })), true, "failing_batch", "being withdrawn", None),
+        (with("failing", json!({ "fail_code": "aborted" })), false, "failing_batch", "Muster is closing it", None),
+        (with("failing", json!({ "status": "BLOCKED", "fail_code": "requeued" })), true, "failing_batch", "Muster is closing it", None),
         (Situation { is_forge_away: true, ..batch("claimed") }, true, "forge_away", "the forge", None),
         (Situation { is_forge_away: true, ..on_gitea("armed") }, true, "forge_away", "Gitea does not answer", None),
         (on_gitea("waits_for_approval"), true, "people", "its pull request lacks", None),

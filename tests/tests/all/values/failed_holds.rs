@@ -74,7 +74,15 @@ async fn a_failed_hold_stops_jobs_until_a_person_ends_it() {
         let hold = failed_hold(&world, &[("tag", "v1")]).await;
         assert_held_by(&world, &hold).await;
         let told = view(&world, &hold).await;
-        assert!(told.keeps_hold && told.next(None).is_some_and(|next| next.contains("DELETE /holds/")), "{told:?}");
+        assert!(
+            told.keeps_hold
+                && told
+                    .clone()
+                    .into_answer(api::requests::Details::default(), true)
+                    .next
+                    .is_some_and(|next| next.contains("DELETE /holds/")),
+            "{told:?}"
+        );
 
         match end {
             "release" => release(&world, &hold).await,

@@ -78,8 +78,7 @@ pub fn findings(jobs: &[JobOutput], members: &[(OperationId, Vec<&str>)], lines_
     Findings { named: named.into_iter().map(|at| members[at].0.clone()).collect(), job: None }
 }
 
-/// The first errors about the request's files. If there are none, the last errors of a job: the request has failed alone, so it is
-/// their cause.
+/// The first errors about the request's files. If there are none, the last errors of a job.
 fn for_requester(jobs: &[JobOutput], found: &[Vec<Error>], files: &Files<'_>, lines_max: usize) -> Option<FailedJob> {
     let (job, lines) = match jobs.iter().zip(found).find(|(_, errors)| !errors.is_empty()) {
         Some((job, errors)) => (job, shown(errors.iter().map(|error| &error.text), files, lines_max)),
@@ -88,13 +87,14 @@ fn for_requester(jobs: &[JobOutput], found: &[Vec<Error>], files: &Files<'_>, li
             (job, shown(errors.iter().rev(), files, lines_max).into_iter().rev().collect())
         }
     };
+    let names_file = found.iter().any(|errors| !errors.is_empty());
     let is_link = |url: &String| {
         url.len() <= URL_BYTES_MAX
             && url.bytes().all(|byte| byte.is_ascii_graphic())
             && (url.starts_with("https://") || url.starts_with("http://"))
             && without_secrets(url) == *url
     };
-    Some(FailedJob { name: shortened(&without_secrets(&cleaned(&job.name))), url: job.url.clone().filter(is_link), lines })
+    Some(FailedJob { name: shortened(&without_secrets(&cleaned(&job.name))), url: job.url.clone().filter(is_link), lines, names_file })
 }
 
 /// The first different lines, as a requester may read them.
@@ -193,6 +193,9 @@ pub struct FailedJob {
     /// Its errors about the request's files, as plain text.
     #[serde(default)]
     pub lines: Vec<String>,
+    /// An error names a file of the request, or its folder.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub names_file: bool,
 }
 
 impl FailedJob {

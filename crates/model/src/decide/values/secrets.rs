@@ -178,8 +178,18 @@ mod tests {
     #[test]
     fn a_refusal_quotes_a_value_unless_it_is_secret() {
         for (text, at, new, expected) in [
-            ("port: 80", json!(["port"]), "81", "the value is a number, and the new one is a text; send a JSON number"),
-            ("password: 73914682", json!(["password"]), "58203917", "and the new one is a text; send a JSON number"),
+            (
+                "port: 80",
+                json!(["port"]),
+                "81",
+                "the value is a number, and the new one is a text; send a JSON number (command line: KEY:=NUMBER)",
+            ),
+            (
+                "password: 73914682",
+                json!(["password"]),
+                "58203917",
+                "and the new one is a text; send a JSON number (command line: KEY:=NUMBER)",
+            ),
             ("password: hunter2x", json!(["password"]), "hun/ter3:", "a part of (not shown) is empty; check the variable that gives it"),
             ("password: hunter2x", json!(["password", "|tag"]), "v2", "written there: (not shown) has no tag; set the whole text"),
             ("image: shop", json!(["image", "|tag"]), "v2", "written there: \"shop\" has no tag; set the whole text"),

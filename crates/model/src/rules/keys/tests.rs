@@ -13,7 +13,7 @@ fn refusal(change: &Value) -> Option<String> {
     let job = Identity { kind: Kind::Token, ..Identity::named(Principal::parse("ci").expect("a name")) };
     let body = json!({ "action": "change", "subject_id": "shop", "change": change });
     let request = Request::parse(body.to_string().as_bytes()).unwrap_or_else(|why| panic!("{change}: {why:?}"));
-    rules.judge(&job, &JudgedRequest::of(&request, Moment::EPOCH)).err()
+    rules.judge(&job, &JudgedRequest::of(&request, Moment::EPOCH)).err().map(|denial| denial.reason)
 }
 
 fn in_file(path: &str, mut edit: Value) -> Value {

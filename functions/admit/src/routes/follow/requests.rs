@@ -1,29 +1,30 @@
 //! `GET /requests`, `GET` and `DELETE /requests/{operation_id}`.
 
-use std::collections::BTreeMap;
-
 use adapters::Request;
 use adapters::problem::Problem;
+use api::accesses::ReturningAccess;
 use api::lists::Listed;
-use api::requests::{Details, RequestAnswer, RequestPage, Withdrawn};
+use api::requests::{Details, ReplacedChange, RequestAnswer, RequestPage, Withdrawn};
 use deploys::summary::summary;
 use http::StatusCode;
 use model::access_layout::attributes::attributes;
 use model::decide::claim::words::asked_from;
+use model::decide::values::order::replacing::returning_without;
 use model::decide::values::secrets::origin_by_values;
 use model::ids::{IdPart, OperationId, PartitionKey};
 use model::request::Change;
 use model::secrets::{Audience, depends_on_file};
 use model::state::{Action, OperationStatus};
 use serde_json::json;
-use shared::read::admit::failed_job::{failed_in_a_row, failed_job};
+use shared::read::admit::failed_job::{add_other_pipelines, failed_job};
 use shared::read::admit::id_parts;
 use shared::read::admit::requests::{self as read, RequestView};
 use shared::read::claim::changes::{changes, skipped};
 use shared::read::marks;
 use shared::read::operate::waits::waits_for;
 use shared::read::secrets::AllPatterns;
-use shared::read::values::{Asked, apply};
+use shared::read::values::apply;
+use shared::read::values::promotions;
 use shared::transactions::admit::withdraw::{WaitingEnd, Withdraw, WithdrawOutcome};
 use shared::{Store, StoreError};
 
@@ -32,8 +33,10 @@ use crate::caller::Caller;
 use crate::caller::redact;
 use crate::caller::sight::{Act, Sight};
 use crate::routes::follow::request_list::ListQuery;
+use crate::routes::values::asked::{asked_values, rollbacks_among};
 use crate::web::answer::{self, Answered};
 use crate::web::problems;
+use crate::web::query::Query;
 
 pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {
     let query = ListQuery::of(request)?;
@@ -59,9 +62,12 @@ pub(crate) async fn listed(store: &Store, sight: &Sight<'_>, items: Vec<RequestV
 
 async fn add_values(store: &Store, sight: &Sight<'_>, requests: &mut [RequestAnswer]) -> Result<(), StoreError> {
     let changes = requests.iter().filter(|one| one.action == Action::Change).map(|one| one.operation_id.as_str()).collect();
-    let mut found = pipeline::service_layouts::asked_values(store, &changes).await?;
+    let mut found = asked_values(store, sight, &changes).await?;
     let rollbacks = rollbacks_among(store, &found).await?;
+    let of_changes: Vec<&str> = requests.iter().filter(|one| one.action == Action::Change).map(|one| one.operation_id.as_str()).collect();
+    let mut promotions = promotions::by_ids(store, &of_changes).await?;
     for request in requests {
+        request.promotion = promotions.remove(&request.operation_id);
         let asked = found.remove(&request.operation_id).unwrap_or_default();
         redact::values_of_request(sight, request, &asked);
         request.summary = summary(&request.values);
@@ -70,16 +76,14 @@ async fn add_values(store: &Store, sight: &Sight<'_>, requests: &mut [RequestAns
     Ok(())
 }
 
-/// A content can be large, so this reads only those of the holds that change a value.
-async fn rollbacks_among(store: &Store, all: &BTreeMap<String, Asked>) -> Result<Vec<String>, StoreError> {
-    let held = all.iter().filter(|(_, asked)| asked.is_hold && asked.values.iter().any(|value| value.trusted.old != value.trusted.new));
-    let ids: Vec<OperationId> = held.filter_map(|(id, _)| OperationId::parse(id.as_str()).ok()).collect();
-    if ids.is_empty() {
+/// The older changes that Muster sends again if this request is withdrawn now.
+async fn brought_back(store: &Store, sight: &Sight<'_>, request: &RequestView) -> Result<Vec<ReplacedChange>, StoreError> {
+    if request.action != Action::Change {
         return Ok(Vec::new());
     }
-
-    let contents = changes(store, &ids.iter().collect::<Vec<_>>()).await?;
-    Ok(contents.into_iter().filter(|(_, change)| change.is_rollback()).map(|(id, _)| id.to_string()).collect())
+    let ids = returning_without(&request.operation_id, &marks::beside(store, &[&request.operation_id]).await?);
+    let older = listed(store, sight, read::with_ids(store, &ids).await?).await?;
+    Ok(older.into_iter().map(|older| ReplacedChange { operation_id: older.operation_id, values: older.values }).collect())
 }
 
 /// The newest requests that the caller may see, and whose ids begin or end with `part`.
@@ -94,7 +98,10 @@ async fn matching(state: &AdmitState, sight: &Sight<'_>, part: &IdPart, limit: u
     Ok(requests)
 }
 
-pub(crate) async fn show(state: &AdmitState, caller: &Caller, id: &str) -> Answered {
+pub(crate) async fn show(state: &AdmitState, caller: &Caller, id: &str, http: &Request) -> Answered {
+    let mut query = Query::of(http, &["view"]);
+    let is_for_withdrawal = query.one_of("view", &["withdrawal"]).is_some();
+    query.end()?;
     let request = stored(state, id).await?;
     let sight = Sight::of(state, caller).await?;
     let is_seen = sight.sees(&request.about());
@@ -103,7 +110,10 @@ pub(crate) async fn show(state: &AdmitState, caller: &Caller, id: &str) -> Answe
     }
 
     let only_follows_revoke = !is_seen && request.action == Action::Revoke;
-    let details = details(state, &sight, &request).await?;
+    let mut details = details(state, &sight, &request).await?;
+    if is_for_withdrawal && may_withdraw(&sight, &request).is_ok() {
+        details.brings_back = brought_back(&state.store, &sight, &request).await.map_err(problems::store)?;
+    }
     let mut shown = redact::request(&sight, request, details);
     if only_follows_revoke {
         redact::followed_revoke(&mut shown);
@@ -133,6 +143,7 @@ pub(crate) async fn withdraw(state: &AdmitState, caller: &Caller, id: &str) -> A
         return Err(missing(id));
     }
     may_withdraw(&sight, &request).map_err(problems::refused)?;
+    let brings_back = brought_back(&state.store, &sight, &request).await.map_err(problems::store)?;
     let operation = request.operation_id;
     let holds = if request.action == Action::Change { marks::holds(&state.store).await.map_err(problems::store)? } else { Vec::new() };
     let ends_hold = holds.iter().any(|hold| hold.operation_id == operation);
@@ -160,6 +171,7 @@ pub(crate) async fn withdraw(state: &AdmitState, caller: &Caller, id: &str) -> A
     if let Ok(request) = stored(state, id).await
         && let Ok(details) = details(state, &sight, &request).await
     {
+        let details = Details { brings_back, ..details };
         return answer::json(code, &RequestAnswer { ends_hold, ..redact::request(&sight, request, details) });
     }
     answer::json(code, &Withdrawn { operation_id: operation.to_string(), status })
@@ -209,7 +221,11 @@ async fn details(state: &AdmitState, sight: &Sight<'_>, request: &RequestView) -
         details.skipped = skipped(&state.store, operation, change).await.map_err(problems::store)?;
     }
     let granted = change.as_ref().and_then(Change::as_grant);
-    details.attributes = granted.and_then(|grant| attributes(grant, request.subject_id.as_str(), request.target_key.as_str()));
+    if let Some(grant) = granted {
+        let [subject, target] = [request.subject_id.as_str(), request.target_key.as_str()];
+        details.attributes = attributes(grant, subject, target);
+        details.afterwards = ReturningAccess::all_after(grant, request.expires_at.as_deref(), subject, target);
+    }
     details.failed_job = failed_job(&state.store, request).await.map_err(problems::store)?;
     if let Some((change, job)) = change.as_ref().zip(details.failed_job.as_mut()) {
         redact::job_errors(sight, &request.partition, change, job);
@@ -220,7 +236,7 @@ async fn details(state: &AdmitState, sight: &Sight<'_>, request: &RequestView) -
     if change.as_ref().is_some_and(|change| redact::hides_change(sight, request.about(), change)) {
         details = Details { apply: details.apply, ..Details::default() };
     }
-    details.failed_in_a_row = failed_in_a_row(&state.store, request).await.map_err(problems::store)?;
+    add_other_pipelines(&state.store, request, &mut details).await.map_err(problems::store)?;
     details.waits = waits_for(&state.store, request).await.map_err(problems::store)?;
     Ok(details)
 }

@@ -66,7 +66,7 @@ pub(crate) async fn release(state: &AdmitState, caller: &Caller, id: &str, reque
     let may_end = |has_reason| holds.iter().all(|hold| sight.may(Act::EndHold, &About { has_reason, ..About::hold(hold) }));
     if !may_end(reason.as_ref().is_some_and(|text| !text.trim().is_empty())) {
         return Err(problems::refused(if may_end(true) {
-            "the rule for this hold needs a reason; send \"reason\" in the query, and say why you release it"
+            "the rule for this hold needs a reason; say why you release it (query: reason, command line: --reason)"
         } else if sight.rule_set(first.partition_key.as_str()).is_none() {
             "another caller holds these keys, and the partition has no rules; ask that caller or an operator to release them"
         } else if sight.rule_set(first.partition_key.as_str()).is_some_and(|set| set.is_stale) {

@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 
 use adapters::Request;
 use adapters::problem::Problem;
-use api::deploys::{ChangedValue, NO_EARLIER_VALUE, NeededApproval, Reading, Rollback};
+use api::deploys::{ChangedValue, NeededApproval, Reading, Rollback};
+use api::problems::{Facts, RefusalCode};
 use deploys::rollback::{self, Inheritance, Obstacle, Returned, ServiceHistory, Step};
 use model::decide::values::Kept;
 use model::decide::values::changed::Landed;
@@ -17,6 +18,7 @@ use model::rules::JudgedRequest;
 use model::secrets::NOT_SHOWN;
 use serde_json::{Value, json};
 use shared::StoreError;
+use shared::read::admit::proposal_view;
 use shared::read::values::{self as read, Branches, rollbacks};
 use shared::store::Store;
 
@@ -88,7 +90,8 @@ pub(crate) async fn plan(state: &AdmitState, caller: &Caller, request: &Request)
             answer::ok(&Rollback { staying, ..planned(&view, &inheritance, &steps, &history.own, &named.target) })
         }
         (None, Some(operation), None, None) if to.is_none() => {
-            let mut own = read::of_merged(store, &operation).await.map_err(problems::store)?;
+            let merged = request_of(store, &operation).await.map_err(problems::store)?;
+            let mut own = read::of_merged(store, &merged).await.map_err(problems::store)?;
             if own.is_empty() || !own.iter().all(|one| sight.reads_values(&one.partition_key, &one.target_key, &one.path)) {
                 return Err(problems::NOT_FOUND.because(format!("request {operation} has merged no value, or you may not read its files")));
             }
@@ -118,6 +121,12 @@ pub(crate) async fn plan(state: &AdmitState, caller: &Caller, request: &Request)
             Err(problems::invalid(vec![InputError::general(why)]))
         }
     }
+}
+
+/// An approved proposal stands for its request, also for a caller who may not read the proposal.
+async fn request_of(store: &Store, id: &OperationId) -> Result<OperationId, StoreError> {
+    let proposal = proposal_view::proposal(store, &id.into()).await?;
+    Ok(proposal.and_then(|found| found.row.operation_id).unwrap_or_else(|| id.clone()))
 }
 
 /// The history of each `Chart.lock` that must return with these steps. Without it, the round rejects the rollback.
@@ -270,7 +279,10 @@ fn refusal(obstacle: &Obstacle<'_>, named: &str) -> Problem {
     let place = |change: &Landed| format!("{} {}", change.path, change.key).trim_end().to_owned();
     problems::NOT_FOUND.because(match obstacle {
         Obstacle::TwoReadings(readings) => return two_readings(readings, named),
-        Obstacle::NoEarlierValue => format!("{NO_EARLIER_VALUE} for {named}"),
+        Obstacle::NoEarlierValue => {
+            let problem = problems::NOT_FOUND.because(format!("Muster knows no earlier value for {named}"));
+            return problems::with_facts(problem, Facts { code: Some(RefusalCode::NoEarlierValue), ..Facts::default() });
+        }
         Obstacle::NeverHad => format!("the history of {named} does not have this value"),
         Obstacle::SeveralKeys(keys) => format!("several keys of {named} have had this value; name one: {}", keys.join(", ")),
         Obstacle::NotKept(change) if change.key.contains(NOT_SHOWN) => {

@@ -1,12 +1,10 @@
 //! Explains to an operator what a batch waits for.
 
-use api::batches::BatchAnswer;
-use api::waits::{BatchDetails, Situation, Wait};
+use api::waits::{BatchDetails, Situation, Wait, batch_in_words};
 use api::{ActiveBatch, PendingEffect, Why, WhyFacts};
 use model::batch_step::BatchStep;
-use model::forge_words::ForgeWords;
+use model::codes;
 use model::ids::BatchId;
-use model::state::BatchStatus;
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::StoreError;
@@ -15,7 +13,7 @@ use shared::read::operate::waits::situation;
 use shared::read::operate::why::pending;
 use shared::read::settle::batches;
 
-use super::{cause_of, ended, held};
+use super::{ended, held};
 
 const OVERDUE: &str = "the batch is past its time limit, so Muster ends it as soon as the forge and Git say that this is safe";
 
@@ -32,30 +30,25 @@ pub(super) async fn why(relay: &Relay, id: BatchId) -> Result<Option<Why>, Store
     }
     // The batch may have ended since the first read.
     let Some(batch) = batches::batch(store, id).await? else { return Ok(None) };
-    let why = ended(batch.settled_at.as_deref(), outcome(&batch));
+    let late = "Muster found it on the target branch later, so each request that it has brought is MERGED";
+    let note = batch.late_merged_at.is_some().then(|| late.to_owned());
+    let why = ended(
+        batch.settled_at.as_deref(),
+        format!("batch {id} has ended{}{}", after(":", batch.why_in_words()), after(";", note.as_ref())),
+    );
     let facts = WhyFacts {
         batch_id: Some(id),
         batch_code: Some(why.code.clone()),
         cause: batch.code.clone(),
         message: batch.message.clone(),
-        note: batch
-            .late_merged_at
-            .is_some()
-            .then(|| "Muster found it on the target branch later, so each request that it has brought is MERGED".to_owned()),
+        note,
         ..WhyFacts::default()
     };
     Ok(Some(Why { status: batch.status.to_string(), facts: Some(facts), pending: pending(store, id).await?, ..why }))
 }
 
-fn outcome(batch: &BatchAnswer) -> String {
-    let id = &batch.batch_id;
-    let cause = batch.code.as_deref();
-    if batch.status == BatchStatus::Succeeded {
-        return format!("batch {id} has succeeded{}", cause.map_or(String::new(), |_| format!(", {}", cause_of(cause, None))));
-    }
-    let late = |at| format!("; at {at} Muster found it on the target branch after all, so each request that it has brought is MERGED");
-    let late = batch.late_merged_at.as_ref().map(late).unwrap_or_default();
-    format!("batch {id} has failed, {}{late}", cause_of(cause, batch.message.as_deref()))
+fn after(sign: &str, more: Option<impl std::fmt::Display>) -> String {
+    more.map(|more| format!("{sign} {more}")).unwrap_or_default()
 }
 
 pub(super) async fn active(relay: &Relay, situation: &Situation, batch: &ActiveBatch, details: &BatchDetails) -> Result<Why, StoreError> {
@@ -63,57 +56,49 @@ pub(super) async fn active(relay: &Relay, situation: &Situation, batch: &ActiveB
     let wait = Wait::of_batch(batch);
     let pending = pending(&relay.store, batch.batch_id).await?;
     let effect = |kind: &str| pending.iter().find(|effect| effect.kind == kind);
-    let ForgeWords { merge_request, sign, .. } = relay.forge.words();
-    let (iid, url) = batch.merge_request.as_ref().map_or(("?", None), |opened| (opened.iid.as_str(), opened.url.as_deref()));
+    let words = relay.forge.words();
+    let url = batch.merge_request_url();
     let forge = json!({ "forge": url });
-    let url = url.unwrap_or("no address was recorded");
     let merger = if relay.forge.has_auto_merge() { "the forge" } else { "Muster" };
-    let cause = cause_of(batch.cause(), details.message.as_deref());
+
+    // For the other waits, `why` asks the forge.
+    let note = if wait == Wait::Refusal { details.wait_note.as_deref() } else { None };
+    let state = format!("batch {id} {}", batch_in_words(batch, note, words));
     // Not `updated_at`, which also changes when auto-merge is cancelled again.
     let since = Some(details.progress_at.as_str());
     let name = wait.operator_code();
     let why = match wait {
         Wait::Withdrawal | Wait::Operator { is_failing: true } => {
-            let reason = format!("batch {id} is failing, {cause}; it keeps the slot until it has failed");
-            held(
-                name,
-                forge,
-                details.fail_at.as_deref(),
-                reason,
-                withdrawal(situation, merge_request, effect(kind::WITHDRAW_MERGE_REQUEST)),
-            )
+            let reason = state + &after(";", codes::in_words(batch.cause(), details.message.as_deref()));
+            let next = withdrawal(situation, id, words.merge_request, effect(kind::WITHDRAW_MERGE_REQUEST));
+            held(name, forge, details.fail_at.as_deref(), reason, next)
         }
         Wait::Operator { is_failing: false } => {
-            let next = "an operator decides: unblock continues it, requeue lets its requests wait again, abort rejects them; \
-                        if its change is on the target branch, it succeeds without an operator";
-            let of_bot =
-                "; if your bot generates these files, add them to generated_paths (`muster partition set --generated`), and unblock it";
-            let next = format!("{next}{}", if batch.cause() == Some("foreign_head") { of_bot } else { "" });
-            held(name, json!("an operator"), since, format!("batch {id} is blocked, {cause}"), next)
+            held(name, json!("an operator"), since, state + &after(":", details.message.as_ref()), decision(situation, batch))
         }
         Wait::Opening { .. } => {
-            let (state, holder) = opening(situation, effect(kind::OPEN_MERGE_REQUEST));
+            let (progress, holder) = opening(situation, effect(kind::OPEN_MERGE_REQUEST));
             let limit = match &details.not_started_until {
                 time if situation.has_passed(time) => OVERDUE.to_owned(),
                 time => format!("if this has not happened by {time}, the batch fails and its requests wait again"),
             };
-            let next = format!("Muster opens its {merge_request}; {limit}");
-            held(name, holder, Some(&details.created_at), format!("batch {id} has no {merge_request} yet: {state}"), next)
+            let reason = format!("{state}; it has no {} yet: {progress}", words.merge_request);
+            held(name, holder, Some(&details.created_at), reason, format!("Muster opens its {}; {limit}", words.merge_request))
         }
         Wait::TargetBranch => {
-            let reason = format!("the pipeline of batch {id} failed, and the pipeline of the target branch fails too");
-            let next = "a push or a new request repairs the target branch, and Muster then takes the requests into a new batch. Until then \
-                        no time limit applies. New requests go first; `requeue` frees the slot at once";
-            held(name, json!("the target branch"), since, reason, next)
+            let next = format!(
+                "new requests go first, and no time limit applies. After the repair, Muster makes a new batch. `muster requeue {id}` ends \
+                 this one now"
+            );
+            held(name, json!("the target branch"), since, state, next)
         }
         Wait::People => {
             let next = format!("people do what the forge requires, and then {merger} merges it. Until then no time limit applies");
-            held(name, json!("people"), since, format!("the {merge_request} of batch {id} waits for people: {url}"), next)
+            held(name, json!("people"), since, state + &after(":", url), next)
         }
         Wait::Refusal => {
-            let words = details.wait_note.as_ref().map(|note| format!(": {note}")).unwrap_or_default();
             let next = "a person removes the cause, and Muster merges it within a minute. Until then no time limit applies";
-            held(name, forge, since, format!("the forge refuses to merge the {merge_request} of batch {id}, {url}{words}"), next)
+            held(name, forge, since, state + &after(":", url), next)
         }
         // Only a request waits for a pause, a freeze or a round.
         Wait::Pipeline | Wait::Pause(_) | Wait::Freeze(_) | Wait::Reader(_) | Wait::Round => {
@@ -126,19 +111,35 @@ pub(super) async fn active(relay: &Relay, situation: &Situation, batch: &ActiveB
                 )
             };
             let next = format!("{}; {limits}", after_step(&batch.step, relay.forge.has_auto_merge(), merger));
-            held(name, forge, since, format!("batch {id} is in step {} of {merge_request} {sign}{iid}, {url}", batch.step), next)
+            // That step says the same as the wait.
+            let step = (batch.step != BatchStep::Armed).then(|| batch.step.in_words(words));
+            held(name, forge, since, state + &after("; now", step) + &after(":", url), next)
         }
     };
     let facts = WhyFacts {
         batch_id: Some(id),
         batch_code: Some(name.to_owned()),
         step: Some(batch.step.clone()),
-        merge_request_url: batch.merge_request.as_ref().and_then(|opened| opened.url.clone()),
+        merge_request_url: url.map(str::to_owned),
         cause: batch.cause().map(str::to_owned),
         message: details.message.clone(),
         ..WhyFacts::default()
     };
     Ok(Why { status: batch.status.clone(), facts: Some(facts), pending, ..why })
+}
+
+/// The choices of an operator for a blocked batch.
+fn decision(situation: &Situation, batch: &ActiveBatch) -> String {
+    let id = batch.batch_id;
+    let mut lines = vec!["an operator decides, unless the change reaches the target branch.".to_owned()];
+    if batch.cause() == Some("foreign_head") {
+        let command = format!("muster partition set {} --generated FOLDER/ -m REASON", situation.partition);
+        lines.push(format!("If your bot generates these files, first allow all its folders: {command}"));
+    }
+    lines.push(format!("If the cause is removed: muster unblock {id} -m REASON"));
+    lines.push(format!("To put its requests into a new batch: muster requeue {id} -m REASON"));
+    lines.push(format!("To reject its requests: muster abort {id} -m REASON"));
+    lines.join("\n")
 }
 
 /// `at TIME`, or `now` if that time has passed.
@@ -147,12 +148,12 @@ fn due(situation: &Situation, time: &str) -> String {
 }
 
 /// What happens next to a failing batch.
-fn withdrawal(situation: &Situation, merge_request: &str, effect: Option<&PendingEffect>) -> String {
+fn withdrawal(situation: &Situation, id: BatchId, merge_request: &str, effect: Option<&PendingEffect>) -> String {
     let Some(PendingEffect { attempts, due_at, .. }) = effect else {
-        return "the sweep asks the forge until the answer is final, and then Git: the batch fails, or succeeds if it is on the target \
-                branch. If forge and Git contradict each other, the batch is blocked at its time limit. Before that, an operator can \
-                check the target branch, and then abort or requeue the batch with \"confirm_not_merged\": true"
-            .to_owned();
+        return format!(
+            "Muster ends the batch when the forge and Git agree that it is not merged. If they never agree, check the target branch, and \
+             run `muster requeue {id} --confirm-not-merged`"
+        );
     };
     let due = due(situation, due_at);
     format!("Muster withdraws its {merge_request} (attempt {}, due {due}) and checks Git; then the batch fails", attempts + 1)

@@ -1,7 +1,9 @@
 //! Explains to an operator what a request waits for.
 
-use api::waits::{Situation, Wait, budget_reason, freeze_reason, unread_reason};
-use api::{PIPELINE_FAILS, Paused, Why, WhyFacts, series_in_words};
+use api::outcomes::{Reader, kept_hold};
+use api::requests::Details;
+use api::waits::{Situation, Wait, tell_requester};
+use api::{PIPELINE_FAILS, Paused, Why, WhyFacts};
 use model::decide::claim::claim_set::Candidate;
 use model::decide::claim::reserved::Reserved;
 use model::decide::settle::settlement::PIPELINE_FAILED;
@@ -10,7 +12,7 @@ use model::state::{Action, OperationStatus};
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::StoreError;
-use shared::read::admit::failed_job::failed_in_a_row;
+use shared::read::admit::failed_job::{add_other_pipelines, failed_job};
 use shared::read::admit::requests::{self, RequestView};
 use shared::read::claim::plan::{Plan, plan};
 use shared::read::operate::waits::{order_warning, situation};
@@ -19,14 +21,16 @@ use shared::read::partitions;
 use shared::store::Store;
 use shared::transactions::settle::recover::{RecoverOutcome, refusal_to_wait};
 
-use super::{batch, cause_of, ended, held};
+use super::{batch, ended, held};
 
 /// `None` if there is no such request.
 pub(super) async fn why(relay: &Relay, operation: &OperationId) -> Result<Option<Why>, StoreError> {
     let Some(request) = requests::request(&relay.store, operation).await? else { return Ok(None) };
     let why = match request.status {
         OperationStatus::Waiting => {
-            let situation = situation(&relay.store, &request.partition, Some(operation)).await?;
+            let mut situation = situation(&relay.store, &request.partition, Some(operation)).await?;
+            // An operator reads this limit beside each wait.
+            let smaller_batches = situation.smaller_batches.take();
             let mut why = waiting(relay, &request, &situation).await?;
             if situation.expired_at.is_none()
                 && let Some(warning) = order_warning(&relay.store, &request, &situation).await?
@@ -34,9 +38,9 @@ pub(super) async fn why(relay: &Relay, operation: &OperationId) -> Result<Option
                 why.reason = format!("{}; {warning}", why.reason);
                 why.facts.get_or_insert_default().warning = Some(warning);
             }
-            if let Some(smaller) = &situation.smaller_batches {
-                why.reason = format!("{}; {}, unless an operator resumes the partition", why.reason, smaller.in_words(&smaller.until));
-                why.facts.get_or_insert_default().smaller_batches = Some(smaller.clone());
+            if let Some(smaller) = smaller_batches {
+                why.reason = format!("{}; {}, or until `muster resume`", why.reason, smaller.in_words(&smaller.until));
+                why.facts.get_or_insert_default().smaller_batches = Some(smaller);
             }
             why.facts.get_or_insert_default().partition = Some(request.partition.clone());
             why
@@ -44,8 +48,9 @@ pub(super) async fn why(relay: &Relay, operation: &OperationId) -> Result<Option
         OperationStatus::InBatch => in_batch(relay, &request).await?,
         OperationStatus::Failed => failed(&relay.store, &request).await?,
         status => {
-            let cause = model::codes::explained(request.code.as_deref(), request.message.as_deref()).map(|cause| format!(", {cause}"));
-            ended(request.settled_at.as_deref(), format!("request {operation} is {status}{}", cause.unwrap_or_default()))
+            let usual = if status == OperationStatus::Merged { "the target branch has its change" } else { "it has ended without a merge" };
+            let reason = request.clone().into_answer(Details::default(), false).why;
+            ended(request.settled_at.as_deref(), reason.unwrap_or_else(|| usual.to_owned()))
         }
     };
     Ok(Some(Why { status: request.status.to_string(), ..why }))
@@ -63,40 +68,42 @@ async fn in_batch(relay: &Relay, request: &RequestView) -> Result<Why, StoreErro
 
 async fn failed(store: &Store, request: &RequestView) -> Result<Why, StoreError> {
     let id = &request.operation_id;
-    let cause = cause_of(request.code.as_deref(), request.message.as_deref());
-    let batch = request.batch_id.map_or(String::new(), |batch| format!(" in batch {batch}"));
-    let series = failed_in_a_row(store, request).await?.map(|count| format!("; {}", series_in_words(count)));
-    let reason = format!("request {id} failed{batch}, {cause}{}", series.unwrap_or_default());
+    let mut details = Details { failed_job: failed_job(store, request).await?, ..Details::default() };
+    add_other_pipelines(store, request, &mut details).await?;
+    let answer = request.clone().into_answer(details, false);
+    let reason = answer.why.clone().unwrap_or_else(|| "no reason was recorded".to_owned());
     if let Some(at) = &request.withdraw_requested_at {
-        let next = "the sweep closes it when Git confirms that its change is not on the target branch";
-        return Ok(held("closing", json!("the sweep"), Some(at), format!("{reason}; its requester withdrew it"), next));
+        let reason = format!("{reason}; its requester withdrew it");
+        return Ok(held("closing", json!("the sweep"), Some(at), reason, answer.next.unwrap_or_default()));
     }
-    let close = match request.action {
-        Action::Revoke => "`closed` leaves the access as it was",
-        Action::Grant => "`closed` frees its seat",
-        Action::Change if request.keeps_hold => "`closed` ends it and its hold, which is still in force",
-        Action::Change => "`closed` ends it",
-    };
-    let doubt = if request.action == Action::Grant && request.code.as_deref() == Some(PIPELINE_FAILED) {
-        "if no batch passed the pipeline while this request was tried, the sweep tries it again: after an hour, and when another batch \
-         has passed the pipeline; otherwise "
-    } else {
-        ""
-    };
+
     let cannot_wait_again = refusal_to_wait(store, id).await?.map(|refusal| match refusal {
-        RecoverOutcome::Outdated { by } => format!("the newer request {by} sets one of its places"),
+        RecoverOutcome::Outdated { by } => format!("the newer request {by} sets one of its keys"),
         RecoverOutcome::PartitionClosed { partition } => format!("the partition {partition} is closed"),
         RecoverOutcome::TooLate => "Muster no longer knows which changes came after it".to_owned(),
         _ => "it has just changed".to_owned(),
     });
-    let first = match &cannot_wait_again {
-        Some(cause) => format!("it cannot be tried again, because {cause}; an operator recovers it:"),
-        None => format!("{doubt}an operator recovers it: `waiting` tries it again,"),
+    let may_be_retried = request.action != Action::Change && request.code.as_deref() == Some(PIPELINE_FAILED);
+    let recover = |to: &str| format!("muster recover {id} --to {to} -m REASON");
+    let effect = match request.action {
+        Action::Revoke => ", and leave the access as it was",
+        Action::Grant => ", and free its seat",
+        Action::Change => "",
     };
-    let next = format!(
-        "{first} {close} (only if its change is not on the target branch), `merged` marks it as done (only if its change is on the \
-         target branch)"
-    );
+
+    let mut lines = Vec::from_iter(answer.about_the_ci());
+    lines.push(match &cannot_wait_again {
+        Some(cause) => format!("It cannot be tried again, because {cause}"),
+        None if may_be_retried => format!("Muster may try it again by itself. To try it now: {}", recover("waiting")),
+        None => format!("When the cause is removed, try it again: {}", recover("waiting")),
+    });
+    lines.push(format!("To give it up{effect}: {}", recover("closed")));
+    lines.push(format!("If a person has made its change by hand: {}", recover("merged")));
+    if request.keeps_hold {
+        lines.push(kept_hold(Reader::Command(id.as_str())));
+    }
+
+    let next = lines.join("\n");
     let facts = WhyFacts { cannot_wait_again, ..WhyFacts::default() };
     Ok(Why { facts: Some(facts), ..held("failed", json!("an operator"), Some(&request.updated_at), reason, next) })
 }
@@ -107,49 +114,45 @@ async fn waiting(relay: &Relay, request: &RequestView, situation: &Situation) ->
     let partition = &request.partition;
     if let Some(at) = &situation.expired_at {
         let reason = format!("request {id} expired before a round took it");
-        return Ok(held("expired", json!("the sweep"), Some(at), reason, "the next sweep rejects it with the code expired"));
+        return Ok(held("expired", json!("the sweep"), Some(at), reason, "the next sweep rejects it. If you still need it, ask again"));
     }
     let wait = Wait::of_request(situation, request.revokes());
+    let told = tell_requester(situation, request.revokes(), None).reason;
     Ok(match (wait, &situation.batch) {
         (Wait::Pause(pause), None) if pause.is_outage() => {
             if let Some(why) = behind_trial(store, request).await? {
                 return Ok(why);
             }
             let until = pause.next_trial_at.clone().filter(|time| situation.has_failed_alone && !situation.has_passed(time));
-            let own_turn = match &until {
-                Some(time) => format!("this request has failed alone, and a scheduled round repeats such a request at {time}"),
-                None => "rounds take one request at a time".to_owned(),
-            };
-            let next = format!("repair the pipeline; {own_turn}; if one request passes, the others follow");
+            let again = until.as_ref().map(|time| format!(" Muster repeats this request at {time}.")).unwrap_or_default();
+            let next = format!("repair the pipeline.{again} To try one request now: muster round --partition {partition}");
             let stored = partitions::partition(store, &PartitionKey::parse(partition)?).await?;
             let since = stored.and_then(|stored| stored.outage).map(|outage| outage.since.to_rfc3339());
-            let why = held(wait.operator_code(), json!({ "paused_by": pause.by }), since.as_deref(), pause.reason.clone(), next);
+            let why = held(wait.operator_code(), json!({ "paused_by": pause.by }), since.as_deref(), told, next);
             Why { facts: Some(WhyFacts { paused: Some(pause.clone()), until, ..WhyFacts::default() }), ..why }
         }
         (Wait::Pause(pause), _) if !pause.is_outage() => {
             let end = pause.until.as_ref().map(|until| format!("it ends at {until}, or ")).unwrap_or_default();
-            let reason = format!("the rounds of partition {partition} are paused by {}: {}", pause.by, pause.reason);
+            let next = format!("{end}an operator runs `muster resume --partition {partition} -m REASON`");
             let since = why::paused_since(store, partition).await?;
-            let why =
-                held(wait.operator_code(), json!({ "paused_by": pause.by }), since.as_deref(), reason, end + "an operator resumes it");
+            let why = held(wait.operator_code(), json!({ "paused_by": pause.by }), since.as_deref(), pause.in_words(partition), next);
             Why { facts: Some(WhyFacts { paused: Some(pause.clone()), ..WhyFacts::default() }), ..why }
         }
         (Wait::Freeze(frozen), _) => {
-            let reason = format!("partition {partition} is frozen: {}", freeze_reason(situation, frozen));
             let next =
                 format!("the first scheduled round after {} may take it, unless an operator removes the window before", frozen.until);
-            held(wait.operator_code(), json!("a freeze window"), Some(&frozen.since), reason, next)
+            held(wait.operator_code(), json!("a freeze window"), Some(&frozen.since), told, next)
         }
-        (Wait::Reader(commit), _) => {
+        (Wait::Reader(_), _) => {
             let next = "Muster tries again by itself, and other requests go first; `muster status` shows the last error";
             let file = situation.unread_file.as_ref().map(|path| format!(": {path}")).unwrap_or_default();
-            held(wait.operator_code(), json!("the forge"), Some(&request.updated_at), unread_reason(situation, commit) + &file, next)
+            held(wait.operator_code(), json!("the forge"), Some(&request.updated_at), told + &file, next)
         }
         (_, Some((holder, details))) => {
             let why = batch::active(relay, situation, holder, details).await?;
             let outage =
                 if situation.paused.as_ref().is_some_and(Paused::is_outage) { format!("{PIPELINE_FAILS}, and ") } else { String::new() };
-            let reason = format!("{outage}the slot of partition {partition} is occupied: {}", why.reason);
+            let reason = format!("{outage}another batch must end first; {}", why.reason);
             let occupied = held("slot_occupied", json!({ "batch_id": holder.batch_id }), why.since.as_deref(), reason, why.next);
             Why { pending: why.pending, facts: why.facts, ..occupied }
         }
@@ -161,7 +164,7 @@ async fn waiting(relay: &Relay, request: &RequestView, situation: &Situation) ->
             let missing = || StoreError::corrupt(format!("the partition {partition} of request {id} does not exist"));
             let plan = plan(store, &PartitionKey::parse(partition).map_err(|_| missing())?).await?.ok_or_else(missing)?;
             let is_taken = plan.seen.chosen.members.iter().any(|one| one.operation == *id);
-            if is_taken { next_round(store, request, situation, &plan).await? } else { passed_over(request, &plan) }
+            if is_taken { next_round(store, request, situation, &plan, told).await? } else { passed_over(request, &plan) }
         }
     })
 }
@@ -182,35 +185,23 @@ async fn behind_trial(store: &Store, request: &RequestView) -> Result<Option<Why
     Ok(Some(held("path_conflict", json!({ "operation_id": earlier }), Some(&request.created_at), reason, next)))
 }
 
-async fn next_round(store: &Store, request: &RequestView, situation: &Situation, plan: &Plan) -> Result<Why, StoreError> {
-    let limits = &plan.partition.settings.limits;
+/// `told`: what its requester reads.
+async fn next_round(store: &Store, request: &RequestView, situation: &Situation, plan: &Plan, told: String) -> Result<Why, StoreError> {
     let since = Some(request.created_at.as_str());
+    let round = format!("`muster round --partition {}`", request.partition);
     let oldest_held_back = if plan.is_held_back { plan.seen.chosen.members.iter().max_by_key(|one| one.waited_s) } else { None };
     let Some(oldest) = oldest_held_back else {
         let closed = plan.partition.closed_at.as_ref().map_or(String::new(), |at| {
             format!("; the partition was closed at {at} during the admission, but it still merges waiting requests")
         });
-        let taken = plan.seen.chosen.members.len();
-        let requests = if taken == 1 { "request" } else { "requests" };
-        let reason = format!("request {} waits for the next round, which takes {taken} {requests}{closed}", request.operation_id);
-        let next = match budget_reason(situation) {
-            Some(reason) => format!("{reason}; `muster round` starts it now"),
-            None => "the schedule starts a round, or an operator invokes claim-round; if no round starts, check the schedule".to_owned(),
-        };
-        return Ok(held(Wait::Round.operator_code(), json!("the next round"), since, reason, next));
+        let next = format!("a round starts by itself, or with {round}. If none starts, run `muster doctor`");
+        return Ok(held(Wait::Round.operator_code(), json!("the next round"), since, told + &closed, next));
     };
-    let at = why::has_waited_at(store, oldest.row, limits.max_wait_s).await?.filter(|time| !situation.has_passed(time));
-    let reason = format!(
-        "{} of the {} requests that a round of partition {} needs are waiting, and none has waited for {} s",
-        plan.seen.chosen.members.len(),
-        limits.min_requests,
-        request.partition,
-        limits.max_wait_s
-    );
-    let next = format!(
-        "the round starts when more requests arrive, or at {}; a manual claim-round starts it now",
-        at.as_deref().unwrap_or("any moment")
-    );
+
+    let max_wait_s = plan.partition.settings.limits.max_wait_s;
+    let at = why::has_waited_at(store, oldest.row, max_wait_s).await?.filter(|time| !situation.has_passed(time));
+    let reason = format!("{told}; waiting now: {}", plan.seen.chosen.members.len());
+    let next = format!("a round starts when more requests arrive, or at {}. {round} starts it now", at.as_deref().unwrap_or("any moment"));
     let facts = WhyFacts { until: at, ..WhyFacts::default() };
     Ok(Why { facts: Some(facts), ..held("held_back", json!("min_requests"), since, reason, next) })
 }

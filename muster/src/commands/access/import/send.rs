@@ -142,7 +142,7 @@ async fn call(client: &Client, requests: Vec<Value>, dry_run: bool) -> Result<Ve
 fn detail(result: &RowAnswer) -> String {
     let Some(problem) = &result.problem else { return String::new() };
     if problem.errors.is_empty() {
-        options::with_hints(problem.detail.as_deref().unwrap_or_default())
+        problem.detail.clone().unwrap_or_default()
     } else {
         options::mistakes(&api::problems::input_errors(&problem.errors, &problem.mistakes), options::OF_ROWS)
     }

@@ -3,12 +3,13 @@
 use api::proposals::{Decision, OwnChange, ProposalAnswer};
 use model::moment::Span;
 use model::request::FileEdit;
-use model::state::{Action, OwnerVerdict};
+use model::state::{Action, OwnerVerdict, ProposalStatus};
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::{approvals, changes, lacks_owners, reason, requester, who_must_approve};
+use super::{approvals, lacks_owners, reason, requester, who_must_approve};
 use crate::client::Answer;
+use crate::commands::base::access_list::{afterwards, with_afterwards};
 use crate::commands::base::repository::Label;
 use crate::commands::base::{describe, look};
 use crate::moment::at;
@@ -31,12 +32,13 @@ pub fn show(proposal: &Answer<ProposalAnswer>, screen: &Screen) {
 fn facts(one: &Answer<ProposalAnswer>) -> Vec<(&'static str, Option<String>)> {
     let now = one.current.as_ref().map(|current| {
         let end = current.expires_at.as_deref().map_or_else(|| "without an end".to_owned(), |end| format!("until {}", at(end)));
+        let end = with_afterwards(end, &current.afterwards);
         format!("{}, {end}", describe::attributes(&current.attributes).unwrap_or_else(|| "access".to_owned()))
     });
     let mut facts = vec![("proposal", Some(one.proposal_id.clone())), ("status", Some(one.status.to_string())), ("why", reason(one))];
     facts.push(("repository", Label::of(&one.json).words()));
     facts.extend(look::asked_for(&one.action, &one.subject_id, &one.target_key, &one.changes));
-    facts.extend(changes(one).into_iter().map(|change| ("changes", Some(change))));
+    facts.extend(one.changes.iter().cloned().map(|change| ("changes", Some(change))));
     facts.extend(one.values.iter().filter(|value| value.new.is_some()).map(|value| ("value", Some(describe::changed_value(value)))));
     facts.extend([
         ("sequence", one.sequence.map(|sequence| sequence.to_string())),
@@ -45,6 +47,7 @@ fn facts(one: &Answer<ProposalAnswer>) -> Vec<(&'static str, Option<String>)> {
         ("ends", end(one)),
         ("has now", now),
         ("warning", one.shortens.then(|| "this shortens the access".to_owned())),
+        ("warning", lost_roles(one).map(|roles| format!("this takes away what would have returned: {roles}"))),
         ("asked by", Some(requester(one).to_owned())),
         ("reason", one.reason.clone()),
         ("rule", Some(one.rule.clone())),
@@ -54,7 +57,7 @@ fn facts(one: &Answer<ProposalAnswer>) -> Vec<(&'static str, Option<String>)> {
     ]);
     facts.extend(one.decisions.iter().map(|one| ("decision", Some(decision(one)))));
     facts.extend([
-        ("paused", one.waits.as_ref().and_then(|waits| describe::pause(waits, &one.partition))),
+        ("paused", one.waits.as_ref().and_then(|waits| waits.warning.as_deref().map(crate::moment::plain_times))),
         ("deadline", Some(at(&one.deadline))),
         ("request", one.operation_id.clone()),
         ("hash", Some(one.hash.clone())),
@@ -64,8 +67,10 @@ fn facts(one: &Answer<ProposalAnswer>) -> Vec<(&'static str, Option<String>)> {
 
 /// An owner must notice a grant without an end, so that is said in words.
 fn end(one: &ProposalAnswer) -> Option<String> {
+    let returning = afterwards(&one.afterwards).map(|roles| format!("; then {roles}"));
     let after = match &one.current {
         _ if !one.temporary => "",
+        Some(_) if one.status == ProposalStatus::Open => returning.as_deref().unwrap_or("; then the access ends"),
         Some(_) => "; then the earlier state returns",
         // An approver always sees the present access. Another caller may not.
         None if one.may_decide => "; then the access ends",
@@ -76,6 +81,10 @@ fn end(one: &ProposalAnswer) -> Option<String> {
         (None, Some(end)) => Some(at(end) + after),
         (None, None) => (one.action == Action::Grant).then(|| "never".to_owned()),
     }
+}
+
+fn lost_roles(one: &ProposalAnswer) -> Option<String> {
+    if one.afterwards.is_empty() { afterwards(&one.current.as_ref()?.afterwards) } else { None }
 }
 
 /// Such as `bob@example.com denied: use the replica`.

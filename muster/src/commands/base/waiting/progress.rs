@@ -12,7 +12,7 @@ pub(super) async fn state(client: &Client, request: &RequestAnswer) -> String {
     let status = &request.status;
     match &request.details.waits {
         Some(waits) if *status == OperationStatus::Waiting || waits.code == FORGE_AWAY => {
-            format!("{status}: {}", describe::waiting_for(waits, &request.partition))
+            format!("{status}: {}", describe::waiting_for(waits))
         }
         _ => format!("{status}{}", step(client, request).await),
     }
@@ -24,10 +24,10 @@ async fn step(client: &Client, request: &RequestAnswer) -> String {
     let url = request.merge_request_url().map(|url| format!(", {url}")).unwrap_or_default();
     match look::batch(client, id).await {
         Ok(batch) if batch.needs_operator() => {
-            let why = describe::reason_of_batch(&batch).map(|why| format!(": {why}")).unwrap_or_default();
+            let why = batch.why_in_words().map(|why| format!(": {why}")).unwrap_or_default();
             format!(" {id}, which is BLOCKED: an operator must check it{url}{why}")
         }
-        Ok(batch) => format!(" {id}: {}{url}", describe::step(&batch.step, describe::forge(batch.merge_request_url()))),
+        Ok(batch) => format!(" {id}: {}{url}", batch.step.in_words(describe::forge(batch.merge_request_url()))),
         Err(_) => format!(" {id}{url}"),
     }
 }

@@ -14,7 +14,6 @@ use serde_json::{Value, json};
 use super::example::{Example, Imagined};
 use super::warnings::warnings;
 use crate::client::failure::{Failure, Kind};
-use crate::commands::base::options;
 use crate::commands::base::phrases::{counted, form};
 use crate::commands::base::places_file::PlacesFile;
 use crate::commands::base::survey::PLACES_FILE;
@@ -84,7 +83,7 @@ pub fn check(check: &Check, screen: &Screen) -> Result<(), Failure> {
         request.iter().for_each(|request| show(request, screen));
     });
     match request.map(|request| request.decision) {
-        Some(Decision::Refused { refusal }) => Err(Failure::new(Kind::No, options::with_hints(&refusal)).shown()),
+        Some(Decision::Refused { refusal }) => Err(Failure::new(Kind::No, refusal).shown()),
         _ => Ok(()),
     }
 }
@@ -145,7 +144,7 @@ fn explained(rules: &Rules, Imagined { identity, request, now }: &Imagined) -> E
     let skipped = rules.rules.iter().map_while(skip).collect();
     let rule = match rules.judge(identity, &asked) {
         Ok(rule) => rule,
-        Err(refusal) => return Explanation { allowed: false, skipped, decision: Decision::Refused { refusal } },
+        Err(denial) => return Explanation { allowed: false, skipped, decision: Decision::Refused { refusal: denial.reason } },
     };
     let approvals = if request.action == Action::Revoke { 0 } else { rule.needed() };
     let approvers = if approvals > 0 { texts(rule.approvers_of(identity.name(), &request.subject, asked.persons)) } else { Vec::new() };

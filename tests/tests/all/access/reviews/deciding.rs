@@ -149,12 +149,9 @@ async fn a_removal_admits_its_revoke_and_the_access_is_due_again_if_that_does_no
 #[tokio::test]
 async fn no_comment_makes_a_removal_look_like_an_offboard() {
     let company = Company::with(&[("ann", "db")], 100).await;
-    let comment = format!("{:x<1000}", "muster offboard");
-    let body = json!({ "verdict": "remove", "accesses": [company.seen("ann", "db").await], "comment": comment });
-    let answer = company.send("bob", body).await;
-    assert_eq!(answer.each("results", "result"), ["removed"]);
-    let revoke = company.get("ann", &format!("/requests/{}", answer.each("results", "operation_id")[0])).await;
-    assert!(revoke["reason"].as_str().expect("a reason").starts_with("\"muster offboard"), "{revoke}");
+    let body = json!({ "verdict": "remove", "accesses": [company.seen("ann", "db").await], "comment": "muster offboard" });
+    assert_eq!(company.send("bob", body).await.each("results", "result"), ["removed"]);
+    assert_eq!(company.world.count("operation WHERE reason = 'muster offboard' AND is_offboard = 0").await, 1);
 }
 
 #[tokio::test]

@@ -14,7 +14,7 @@ use crate::places::{CORE, end_of, finish, grant_with, organization, teams, with_
 
 fn reason(outcome: AdmitOutcome) -> String {
     match outcome {
-        AdmitOutcome::NotAllowed { reason } => reason,
+        AdmitOutcome::NotAllowed { reason, .. } => reason,
         other => panic!("not refused by the rules: {other:?}"),
     }
 }

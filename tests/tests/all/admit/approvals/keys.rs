@@ -22,7 +22,10 @@ async fn one_other_key_refuses_the_whole_request() {
     let refused = world.ask(&person(ANN), set("shop", &[("tag", "v1"), ("admin", "ann")])).await;
     let allowed = world.ask(&person(ANN), set("shop", &[("tag", "v1")])).await;
 
-    assert!(matches!(&refused, AdmitOutcome::NotAllowed { reason } if reason.ends_with("its keys (tag), and not admin")), "{refused:?}");
+    assert!(
+        matches!(&refused, AdmitOutcome::NotAllowed { reason, .. } if reason.ends_with("its keys (tag), and not admin")),
+        "{refused:?}"
+    );
     assert!(matches!(allowed, AdmitOutcome::Admitted(_)), "{allowed:?}");
 }
 

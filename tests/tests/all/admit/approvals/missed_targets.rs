@@ -29,7 +29,7 @@ async fn a_misspelt_target_of_a_rule_with_approvals_closes_the_similar_one() {
         let outcome = world.ask(&person(ANN), grant(ANN, "payroll")).await;
 
         let is_refused =
-            matches!(&outcome, AdmitOutcome::NotAllowed { reason } if reason.contains(&format!("target {strict} of the rule")));
+            matches!(&outcome, AdmitOutcome::NotAllowed { reason, .. } if reason.contains(&format!("target {strict} of the rule")));
         assert!(if is_closed { is_refused } else { matches!(outcome, AdmitOutcome::Admitted(_)) }, "{strict}, {open}: {outcome:?}");
         let named = rule_sets(&world.store()).await.expect("the rules")[0].missed_targets();
         assert_eq!(named.iter().any(|sentence| sentence.contains("similar payroll with")), is_closed, "{named:?}");

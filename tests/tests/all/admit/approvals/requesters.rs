@@ -24,7 +24,10 @@ async fn an_operator_without_a_person_opens_no_proposal() {
         world.set_rules(&give(callers)).await;
         for caller in [operator(Kind::Token, "operator@localhost"), operator(Kind::Token, "bobs-token"), operator(Kind::Other, "a-role")] {
             let outcome = world.ask(&caller, grant(ANN, "db")).await;
-            assert!(matches!(&outcome, AdmitOutcome::NotAllowed { reason } if reason.contains("`muster login`")), "{callers}: {outcome:?}");
+            assert!(
+                matches!(&outcome, AdmitOutcome::NotAllowed { reason, .. } if reason.contains("`muster login`")),
+                "{callers}: {outcome:?}"
+            );
         }
     }
     assert_eq!(world.count("proposal").await, 0);

@@ -43,9 +43,14 @@ async fn a_team_with_one_service_reads_how_many_pipelines_have_failed() {
 
     let last = shown(&journey, &builds[6]).await;
     assert_eq!(last["failed_in_a_row"], 7, "{last}");
-    for told in [last["next"].clone(), why(&journey, &builds[6]).await["reason"].take()] {
+    for told in [last["next"].clone(), last["next_for_person"].clone(), why(&journey, &builds[6]).await["next"].take()] {
         let told = told.to_string();
-        assert!(told.contains("7 pipelines have failed in a row") && !told.contains("correct"), "{told}");
+        assert!(
+            told.contains("7 pipelines have failed in a row")
+                && told.contains("the CI works again")
+                && !told.to_lowercase().contains("correct"),
+            "{told}"
+        );
     }
 }
 
@@ -58,7 +63,28 @@ async fn a_request_that_explains_all_failed_pipelines_is_told_to_correct_itself(
 
     let answer = shown(&journey, &bad).await;
 
-    assert!(answer["failed_in_a_row"].is_null() && answer["next"].to_string().contains("correct the problem"), "{answer}");
+    assert!(answer["failed_in_a_row"].is_null() && answer["next"].to_string().to_lowercase().contains("correct the problem"), "{answer}");
+}
+
+#[tokio::test]
+async fn a_lone_request_is_blamed_only_after_a_later_pass() {
+    let journey = without_second_runs().await;
+    break_pipeline(&journey);
+    let lone = deploy(&journey, "shop").await;
+    rounds(&journey).await;
+
+    let doubted = shown(&journey, &lone).await;
+    assert!(doubted["has_later_pass"] == false && doubted["next"].to_string().contains("the CI itself may be the cause"), "{doubted}");
+    let listed = Api::of(&journey.world).get(OLGA, "/requests").await.body;
+    for told in [doubted, listed, why(&journey, &lone).await] {
+        assert!(!told.to_string().to_lowercase().contains("correct"), "{told}");
+    }
+
+    repair(&journey);
+    deploy(&journey, "mail").await;
+    rounds(&journey).await;
+    let judged = shown(&journey, &lone).await;
+    assert!(judged["has_later_pass"] == true && judged["next_for_person"].to_string().contains("the CI works now"), "{judged}");
 }
 
 #[tokio::test]
@@ -68,14 +94,14 @@ async fn why_advises_a_new_try_only_while_recover_would_take_it() {
     break_pipeline(&journey);
     let failed = journey.world.admitted(muster_tests::set("shop", &[("tag", "v2"), ("replicas", "two")])).await;
     rounds(&journey).await;
-    assert!(why(&journey, &failed).await["next"].to_string().contains("`waiting` tries it again"));
+    assert!(why(&journey, &failed).await["next"].to_string().contains("--to waiting"));
 
     repair(&journey);
     let newer = journey.world.admitted(muster_tests::set("shop", &[("tag", "v3")])).await;
     rounds(&journey).await;
 
     let next = why(&journey, &failed).await["next"].to_string();
-    assert!(next.contains(&format!("the newer request {newer}")) && !next.contains("`waiting`"), "{next}");
+    assert!(next.contains(&format!("the newer request {newer}")) && !next.contains("--to waiting"), "{next}");
     assert_eq!(order(&journey, "recover", json!({ "operation_id": failed, "to": "waiting" })).await["outcome"], "refused");
 }
 

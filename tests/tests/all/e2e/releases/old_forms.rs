@@ -103,3 +103,27 @@ async fn a_pause_without_a_valid_cause_gets_the_one_that_its_reason_shows() {
         assert_eq!(partition.and_then(|partition| partition.pause).map(|pause| pause.cause.name()), Some(cause), "{key}");
     }
 }
+
+#[tokio::test]
+async fn the_upgrade_marks_the_revokes_of_offboards() {
+    let (database, world) = before_rewrite(64).await;
+
+    migrations::apply_up_to(&database.url, 75).await.expect("the migrations apply");
+
+    assert_eq!(world.rows::<String>("SELECT reason FROM operation WHERE is_offboard = 1", ()).await, ["muster offboard: left"]);
+}
+
+#[tokio::test]
+async fn the_upgrade_removes_the_code_from_a_message() {
+    let (database, world) = before_rewrite(62).await;
+    let count = async |start: &str| {
+        let like = format!("WHERE message LIKE '{start}http%' AND code = 'pipeline_failed'");
+        [world.count(&format!("operation {like}")).await, world.count(&format!("merge_batch {like}")).await]
+    };
+    let failed = count("pipeline_failed: ").await;
+    assert!(!failed.contains(&0), "the dump has the old form");
+
+    migrations::apply_up_to(&database.url, 75).await.expect("the migrations apply");
+
+    assert_eq!(count("").await, failed);
+}

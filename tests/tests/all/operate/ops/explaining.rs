@@ -49,11 +49,11 @@ async fn two_waiting() -> (Journey, OperationId, OperationId) {
 async fn why_explains_what_a_request_waits_for() {
     let (journey, first, second) = two_waiting().await;
     let sql = async |sql: &str| journey.world.sql(sql, ()).await;
-    assert_why(&journey, of(&first), "next_round", "the next round, which takes 2 requests", "invokes claim-round").await;
+    assert_why(&journey, of(&first), "next_round", "the next round takes the request", "muster round --partition default").await;
     sql("UPDATE merge_partition SET closed_at = CURRENT_TIMESTAMP(6)").await;
     assert_why(&journey, of(&first), "next_round", "the partition was closed at", "round").await;
     sql("UPDATE merge_partition SET closed_at = NULL, min_requests = 5").await;
-    assert_why(&journey, of(&second), "held_back", "2 of the 5 requests", "or at 20").await;
+    assert_why(&journey, of(&second), "held_back", "waiting now: 2", "or at 20").await;
     sql("UPDATE merge_partition SET min_requests = 1, max_requests = 1").await;
     assert_why(&journey, of(&second), "behind_others", "its place is 2", "then a round takes this one").await;
     sql("UPDATE merge_partition SET max_requests = 100").await;
@@ -66,7 +66,7 @@ async fn why_explains_what_a_request_waits_for() {
     assert_why(&journey, of(&second), "other_turn", "the next round takes suspects", "may take this request").await;
     sql("UPDATE merge_batch_request SET suspect_of = NULL, peer_limit = NULL").await;
     order(&journey, "pause", json!({ "partition": "default" })).await;
-    assert_why(&journey, of(&first), "paused", "because of a test", "an operator resumes it").await;
+    assert_why(&journey, of(&first), "paused", "because of a test", "muster resume --partition default").await;
     order(&journey, "resume", json!({ "partition": "default" })).await;
     sql("UPDATE merge_batch_request SET created_at = CURRENT_TIMESTAMP(6) + INTERVAL 1 HOUR").await;
     assert_why(&journey, of(&first), "same_instant", "admitted at this moment", "the next round").await;
@@ -82,8 +82,8 @@ async fn a_revoke_does_not_wait_for_a_pause_that_spares_it() {
     let leaver = journey.world.admitted(revoke("alice", "db")).await;
     let joiner = journey.world.admitted(grant("bob", "db")).await;
     order(&journey, "pause", json!({ "partition": "default", "except": "revokes" })).await;
-    assert_why(&journey, of(&leaver), "next_round", "waits for the next round, which takes 1 request", "round").await;
-    assert_why(&journey, of(&joiner), "paused", "because of a test", "an operator resumes it").await;
+    assert_why(&journey, of(&leaver), "next_round", "the next round takes the request", "round").await;
+    assert_why(&journey, of(&joiner), "paused", "because of a test", "muster resume --partition default").await;
     assert_eq!(order(&journey, "plan", json!({ "partition": "default" })).await["plan"]["outcome"], "would_claim");
 }
 
@@ -104,24 +104,17 @@ async fn why_explains_what_an_active_batch_waits_for() {
     assert_why(&journey, of(&first), "not_started", "the forge is down", "its requester withdrew it").await;
     let _ = journey.world.run(&record_merge_request(batch, 5)).await;
     journey.world.sql("UPDATE merge_batch SET step = 'pipeline_manual'", ()).await;
-    assert_why(&journey, of(&first), "merge_request_open", "in step pipeline_manual of merge request !5", "starts the manual job").await;
+    assert_why(&journey, of(&first), "merge_request_open", "now its pipeline waits for a manual job: http", "starts the manual job").await;
     let _ = journey.world.run(&block(batch)).await;
-    let blocked =
-        assert_why(&journey, json!({ "batch_id": batch }), "blocked", "the forge failed five times", "unblock continues it").await;
+    let blocked = assert_why(&journey, json!({ "batch_id": batch }), "blocked", "the forge failed five times", "muster unblock").await;
     assert_eq!(blocked["holder"], "an operator");
     assert_why(&journey, of(&late), "slot_occupied", "is blocked", "unblock").await;
     let _ = journey.world.run(&begin_fail(batch, FailCause::Rejected)).await;
-    let failing = assert_why(
-        &journey,
-        json!({ "batch_id": batch }),
-        "failing",
-        "it keeps the slot until it has failed",
-        "withdraws its merge request",
-    )
-    .await;
+    let failing =
+        assert_why(&journey, json!({ "batch_id": batch }), "failing", "Muster is closing it", "withdraws its merge request").await;
     assert!(failing["pending"].as_array().expect("effects").iter().any(|one| one["kind"] == "withdraw_merge_request"), "{failing}");
     let _ = journey.world.run(&fail(batch, "settler")).await;
-    assert_why(&journey, json!({ "batch_id": batch }), "ended", "has failed", "nothing").await;
+    assert_why(&journey, json!({ "batch_id": batch }), "ended", "has ended: ", "nothing").await;
 }
 
 #[tokio::test]
@@ -160,16 +153,16 @@ async fn why_explains_failed_and_ended_requests() {
     let granted = journey.world.admitted(grant("alice", "db")).await;
     let batch = journey.world.claimed("token-1").await;
     let _ = journey.world.run(&succeed(batch, "settler")).await;
-    assert_why(&journey, of(&granted), "ended", "is MERGED", "nothing").await;
-    assert_why(&journey, json!({ "batch_id": batch }), "ended", "has succeeded", "nothing").await;
+    assert_why(&journey, of(&granted), "ended", "the target branch has its change", "nothing").await;
+    assert_why(&journey, json!({ "batch_id": batch }), "ended", "has ended", "nothing").await;
     let taken_back = journey.world.admitted(revoke("alice", "db")).await;
     convict(&journey, journey.world.claimed("token-2").await).await;
-    assert_why(&journey, of(&taken_back), "failed", "pipeline_failed", "leaves the access as it was").await;
+    assert_why(&journey, of(&taken_back), "failed", "the pipeline failed", "leave the access as it was").await;
     let bob = journey.world.admitted(grant("bob", "db")).await;
     convict(&journey, journey.world.claimed("token-3").await).await;
-    assert_why(&journey, of(&bob), "failed", "failed in batch", "frees its seat").await;
+    assert_why(&journey, of(&bob), "failed", "the pipeline failed", "free its seat").await;
     let _ = journey.world.run(&withdraw(&bob)).await;
-    assert_why(&journey, of(&bob), "closing", "its requester withdrew it", "the sweep closes it").await;
+    assert_why(&journey, of(&bob), "closing", "its requester withdrew it", "Muster closes the request").await;
     let answer = ask(&journey, json!({ "action": "why", "operation_id": OperationId::new() })).await;
     assert!(answer["reason"].as_str().expect("a reason").contains("there is no request"), "{answer}");
     for event in [json!({ "action": "why" }), json!({ "action": "why", "batch_id": 1, "operation_id": bob })] {
@@ -238,7 +231,7 @@ async fn why_uses_the_words_of_gitea_and_says_that_muster_merges() {
     says("has no pull request yet").await;
     let _ = journey.world.run(&record_merge_request(batch, 12)).await;
     for (step, expected) in [
-        ("pipeline_underway", "of pull request #12"),
+        ("pipeline_underway", "its pipeline is running"),
         ("pipeline_absent", "never merges without them"),
         ("pipeline_passed", "Muster merges it"),
         ("waits_for_approval", "and then Muster merges it"),

@@ -139,7 +139,7 @@ async fn a_blocked_batch_and_a_failed_revoke_are_explained_everywhere() {
     let _ = world.run(&fail(failing, "settler")).await;
     let ann = api.grant(ALICE, "ann").await;
     let batch = world.claimed("grant").await;
-    let _ = world.run(&Block { batch, code: "foreign_head".into(), message: "foreign_head: http://forge/1".into() }).await;
+    let _ = world.run(&Block { batch, code: "foreign_head".into(), message: "http://forge/1".into() }).await;
     journey.relay.publish_events(stop_at()).await.expect("the database answers");
 
     let get = async |path: String| api.get(crate::http::OLGA, &path).await.body;
@@ -162,20 +162,11 @@ async fn a_blocked_batch_and_a_failed_revoke_are_explained_everywhere() {
     ] {
         assert!(answer.to_string().contains(sentence(Some(code)).expect("a sentence")), "{code}: {answer}");
     }
-    // The command reads these answers with the same type.
-    let explained = async |path: String| explained(&get(path).await);
-    let blocked = model::codes::explained(Some("foreign_head"), Some("foreign_head: http://forge/1"));
-    assert_eq!(explained(format!("/batches/{batch}")).await, blocked);
-    assert!(explained(format!("/requests/{leaver}")).await.is_some_and(|text| text.contains("pipeline_failed")));
+    let why = async || get(format!("/batches/{batch}")).await["why"].as_str().map(str::to_owned);
+    assert_eq!(why().await, model::codes::in_words(Some("foreign_head"), Some("http://forge/1")));
     assert!(get(format!("/requests/{ann}")).await["waits"]["for"] == "operator");
     let _ = world.run(&BeginFail { code: "aborted".into(), ..begin_fail(batch, FailCause::Rejected) }).await;
-    assert!(explained(format!("/batches/{batch}")).await.is_some_and(|text| text.contains("(aborted")));
-}
-
-/// The sentence for the code of a request or a batch.
-fn explained(answer: &Value) -> Option<String> {
-    let failing = if answer["settled_at"].is_null() { answer["fail_code"].as_str() } else { None };
-    model::codes::explained(failing.or(answer["code"].as_str()), answer["message"].as_str())
+    assert!(why().await.is_some_and(|why| why.starts_with("an operator ended the batch")));
 }
 
 #[tokio::test]

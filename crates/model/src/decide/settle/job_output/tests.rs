@@ -93,7 +93,8 @@ fn a_requester_gets_a_few_plain_lines_about_the_own_file() {
     );
     let output = JobOutput { name: "\x1b[1mlint\n".into(), url: Some("javascript:alert(1)".into()), ..job(&log) };
     let lines = vec!["access/ann.json: error: same key as [another file]".to_owned(), "access/ann.json: error …".to_owned()];
-    assert_eq!(shown(output.clone(), "access/ann.json", 2), FailedJob { name: "lint".into(), url: None, lines });
+    assert_eq!(shown(output.clone(), "access/ann.json", 2), FailedJob { name: "lint".into(), url: None, lines, names_file: true });
+    assert!(!shown(job("error: the token has expired"), "access/ann.json", 2).names_file);
     assert_eq!(shown(output.clone(), "access/ann.json", 0).lines, [""; 0]);
     let both = ["access/ann.json", "access/eve.json"].map(|path| (OperationId::new(), vec![path]));
     assert_eq!(findings(&[output], &both, 10).job, None, "it could quote the other member");

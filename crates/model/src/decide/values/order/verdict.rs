@@ -83,7 +83,9 @@ impl<'m> Split<'m> {
     /// The cure, if a later value may be that of another item or document.
     pub fn doubt(&self) -> Option<String> {
         let doubt = self.overtaken.iter().find_map(|one| one.by.doubt_in_words(&[one.own]))?;
-        Some(format!("{doubt}; if they differ, select both in the same way, or give this job its own numbers with \"subject_id\""))
+        Some(format!(
+            "{doubt}; if they differ, select both in the same way, or give this job its own numbers with \"subject_id\" (command line: --subject NAME)"
+        ))
     }
 
     /// The places that would have neither their value nor a later one if the change does not land, in words.
