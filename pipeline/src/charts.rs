@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use api::doubts::Doubts;
 use deploys::charts::{self, Dependency};
 use model::files::Kind;
 use model::paths::{file_name, is_generated};
@@ -12,20 +13,21 @@ use crate::forge::{At, Depth, FolderEntry, ForgeResult};
 /// A `Chart.yaml` whose dependencies get new versions.
 pub struct ChartChange<'c> {
     pub path: &'c str,
-    pub new_versions: Vec<Dependency>,
+    pub before: &'c str,
+    pub after: String,
     /// The setting of its partition.
     pub generated_paths: &'c [String],
 }
 
-/// Why Helm would go on with another version, by the path of the chart. A chart without such a folder costs no call of its own.
+/// Why Helm would use another version, by the path of the chart. A chart without such a folder costs no call of its own.
 ///
 /// # Errors
 /// The forge did not answer.
-pub async fn without_effect(at: At<'_>, changes: &[ChartChange<'_>]) -> ForgeResult<BTreeMap<String, String>> {
+pub async fn other_copies(at: At<'_>, changes: &[ChartChange<'_>]) -> ForgeResult<BTreeMap<String, Doubts>> {
     let folders: Vec<String> = changes.iter().map(|change| charts::folder_of_copies(change.path)).collect();
     let existing = at_paths(at, &folders).await?;
 
-    let mut reasons = BTreeMap::new();
+    let mut doubts = BTreeMap::<String, Doubts>::new();
     for (change, folder) in changes.iter().zip(&folders) {
         if existing.get(folder).is_none_or(|found| found.kind != Kind::Folder) {
             continue;
@@ -33,12 +35,13 @@ pub async fn without_effect(at: At<'_>, changes: &[ChartChange<'_>]) -> ForgeRes
         let mut entries = at.forge.list_folder(at.project, at.commit, folder, Depth::One).await?;
         entries.retain(|entry| !is_generated(&entry.path, change.generated_paths));
 
-        for dependency in &change.new_versions {
-            let copies = versions_among(at, &entries, dependency).await?;
-            reasons.extend(dependency.without_effect(change.path, &copies).map(|reason| (change.path.to_owned(), reason)));
+        let all = charts::dependencies(&change.after);
+        for dependency in charts::new_versions(change.before, &change.after) {
+            let copies = versions_among(at, &entries, &dependency).await?;
+            doubts.entry(change.path.to_owned()).or_default().extend(dependency.other_copy(change.path, &all, &copies));
         }
     }
-    Ok(reasons)
+    Ok(doubts)
 }
 
 /// A copy is an archive, or an unpacked folder.

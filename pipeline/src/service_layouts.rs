@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use deploys::inheritance::Readers;
-use deploys::layout::{MISNAMED_FILE, Part, ServiceLayout, Unusable};
+use deploys::layout::{Chain, MISNAMED_FILE, Part, ServiceLayout, Unusable};
 use deploys::outline::Outline;
 use deploys::table::{Key, Known, Table};
 use model::files::{BaseFiles, Kind};
@@ -49,19 +49,19 @@ pub struct StoredLayout {
 }
 
 impl StoredLayout {
-    /// The declared services that read one of these files. `None`: none of them has an environment with several files.
+    /// The declared services that read one of these files. `None`: none of them has an environment with several files or a chart.
     pub async fn readers(&self, store: &Store, files: &BTreeSet<&str>) -> Result<Option<Readers>, StoreError> {
-        let Some(layout) = self.layout.as_ref().filter(|layout| files.iter().any(|path| layout.declared(path).is_some())) else {
+        let Some(layout) = self.layout.as_ref().filter(|layout| files.iter().any(|path| layout.needs(path))) else {
             return Ok(None);
         };
         let mut outlines = outlines(store, &self.project, &self.target_branch).await?;
 
         let parts = layout.parts(&outlines.keys().map(String::as_str).chain(files.iter().copied()).collect());
         let is_reader = |part: &&Part| {
-            part.chains.iter().any(|chain| chain.files.len() > 1 && chain.files.iter().any(|path| files.contains(path.as_str())))
+            part.chains.iter().any(|chain| chain.paths().count() > 1 && chain.paths().any(|path| files.contains(path.as_str())))
         };
         let chains = parts.iter().filter(is_reader).flat_map(|part| &part.chains);
-        let paths: BTreeSet<String> = chains.flat_map(|chain| &chain.files).cloned().collect();
+        let paths: BTreeSet<String> = chains.flat_map(Chain::paths).cloned().collect();
         if paths.is_empty() {
             return Ok(None);
         }

@@ -5,10 +5,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::apply::Apply;
+use super::doubts::Doubts;
 pub use model::decide::values::changed::ChangedValue;
-
-/// The beginning of this refusal of a rollback. It has no code of its own.
-pub const NO_EARLIER_VALUE: &str = "Muster knows no earlier value";
 
 /// The value that Muster has seen last in one key.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -178,12 +176,39 @@ pub struct HistoryEntry {
     pub sequence: Option<u64>,
     pub merge_sha: Option<String>,
     pub is_hold: bool,
+    /// A held change that has returned to a value which the key had or inherited before.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_rollback: bool,
     /// Only if a check applies the request's files.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub apply: Option<Apply>,
     /// Only if it is applied: the new value as the action `get` gives it. `new` may be shortened.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub applied_value: Option<Value>,
+}
+
+/// The answer of `GET /values/commits`.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct CommitPage {
+    /// The newest first.
+    pub commits: Vec<HandCommit>,
+    pub next_cursor: Option<String>,
+}
+
+/// A commit that has changed values without Muster.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct HandCommit {
+    pub commit: String,
+    /// `None`: the commit has the values, but an earlier one may have set them.
+    pub by: Option<String>,
+    /// When Muster found it.
+    pub at: String,
+    pub partition: String,
+    pub target_key: String,
+    /// Its first keys, and the number of all.
+    pub values: Vec<ChangedValue>,
+    pub value_count: usize,
+    pub summary: Vec<SummaryLine>,
 }
 
 /// The answer of `GET /values/rollback`: the request that rolls back. The caller sends it with a hold.
@@ -252,7 +277,10 @@ pub struct TriedRollback {
     /// The other keys of the file that commits have changed after the keys of the rollback.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub later_keys: Vec<String>,
-    /// Sentences that a person should read before the rollback.
+    /// They cause the rejection, unless the change has `anyway`. Empty if it has another cause.
+    #[serde(default, skip_serializing_if = "Doubts::is_empty")]
+    pub doubts: Doubts,
+    /// The doubts that the change has accepted, as sentences.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
     /// The trial has added to the history, so a new plan differs from the rejected one.

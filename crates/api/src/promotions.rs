@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::deploys::ChangedValue;
+use super::doubts::Doubts;
 use super::named::Named;
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -29,6 +30,9 @@ pub struct PlanPromotion {
     /// Also change a value that YAML aliases repeat.
     #[serde(default)]
     pub anchors: bool,
+    /// Also promote the services that have doubts.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub anyway: bool,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -52,8 +56,11 @@ pub struct PromotedService {
     pub reason: Option<String>,
     /// Sentences that a person should read before the promotion.
     pub notes: Vec<String>,
-    /// So many of the notes name something that still differs after the promotion.
+    /// So many of the doubts name something that still differs after the promotion.
     pub left_behind: usize,
+    /// They stop the service, unless the order has `anyway`.
+    #[serde(default)]
+    pub doubts: Doubts,
     /// The keys of the destination.
     pub values: Vec<ChangedValue>,
     /// Only in the state `ready`.
@@ -84,6 +91,8 @@ pub enum State {
     RolledBack,
     /// The environments name different images or charts, so a version of one may not exist for the other.
     OtherImage,
+    /// The destination may not get all that the source runs.
+    Doubtful,
     /// A value cannot be read or written.
     Refused,
 }

@@ -4,10 +4,12 @@ mod digest;
 
 use std::collections::BTreeSet;
 
+use api::doubts::{Code, Doubt};
 use edits::{Edit, Format, Step};
 use model::request::FileEdit;
 use serde_json::Value;
 
+use crate::app_version;
 use crate::file_names::lock_of;
 use crate::layout::folder_of;
 use crate::leaves::{item, keys_of, place_at, text_of};
@@ -36,6 +38,21 @@ fn top_value(text: &str, key: &str) -> Value {
     documents.first().map_or(Value::Null, |root| root[key].clone())
 }
 
+pub(crate) fn has_app_version(text: &str) -> bool {
+    !top_value(text, app_version::KEY).is_null()
+}
+
+/// The keys below which the values of a chart are those of other charts.
+pub(crate) fn subcharts(text: &str) -> Vec<String> {
+    let list = dependency_list(text);
+    let names = list.as_array().into_iter().flatten().filter_map(|item| item["alias"].as_str().or(item["name"].as_str()));
+    let mut keys: Vec<String> = names.map(str::to_owned).collect();
+    if !keys.is_empty() {
+        keys.push("global".to_owned());
+    }
+    keys
+}
+
 /// The list with all members of its items. Helm's digest covers them all.
 pub fn dependency_list(text: &str) -> Value {
     top_value(text, DEPENDENCIES)
@@ -55,7 +72,7 @@ pub fn new_versions(before: &str, after: &str) -> Vec<Dependency> {
 }
 
 /// Whether the text names one version of a chart. Helm reads `1.2` as a range.
-pub fn is_exact(version: &str) -> bool {
+fn is_exact(version: &str) -> bool {
     !is_range(version) && version.matches('.').count() >= 2
 }
 
@@ -75,8 +92,22 @@ pub fn fits(lock: &str, chart: &str) -> bool {
     locked.len() == wanted.len() && locked.iter().zip(&wanted).all(is_locked)
 }
 
+/// A doubt if the change of a chart makes Helm refuse its lock. Each array has the text before and after the change.
+///
+/// A team whose lock is outdated already does not rely on it.
+pub fn broken_lock(path: &str, [old, new]: [&str; 2], [old_lock, new_lock]: [Option<&str>; 2]) -> Option<Doubt> {
+    let lock = lock_of(path)?;
+    if !fits(old_lock?, old) || new_lock.is_some_and(|text| fits(text, new)) {
+        return None;
+    }
+    Some(Code::ChartLock.because(format!(
+        "{lock} would not fit the dependencies of {path}, so Helm would refuse the chart; \
+         change both by a commit, or let a bot write the lock (`muster partition set --generated`)"
+    )))
+}
+
 /// The place of one key at the top of a lock.
-pub fn place_in_lock(key: &str) -> Edit {
+pub(crate) fn place_in_lock(key: &str) -> Edit {
     Edit { format: Some(Format::Yaml), ..place_at(vec![Step::Key(key.to_owned())]) }
 }
 
@@ -121,16 +152,23 @@ impl Dependency {
         self.version.trim_start_matches('v') == version.trim_start_matches('v')
     }
 
-    /// Why the new version would have no effect. `copies` has the versions of this dependency in `charts/`, which the caller may not read.
-    pub fn without_effect(&self, chart: &str, copies: &[String]) -> Option<String> {
+    /// A doubt if Helm would use another version. `copies` has the versions of this dependency in `charts/`, which the caller may not read.
+    ///
+    /// `all` are the dependencies of the chart. Helm takes the default values from any copy, so each must fit one of them.
+    pub fn other_copy(&self, chart: &str, all: &[Self], copies: &[String]) -> Option<Doubt> {
         let Self { name, version } = self;
-        if copies.is_empty() || copies.iter().any(|copy| self.has_version(copy)) {
+        let is_used = |copy: &String| all.iter().any(|one| one.name == *name && (one.has_version(copy) || !is_exact(&one.version)));
+        let effect = if !copies.is_empty() && !copies.iter().any(|copy| self.has_version(copy)) {
+            format!("Helm would render that instead of {version}")
+        } else if !copies.iter().all(is_used) {
+            format!("Helm may take its default values for {version}")
+        } else {
             return None;
-        }
-        Some(format!(
-            "the folder charts/ beside {chart} has another version of {name}, and Helm would render that instead of {version}; \
+        };
+        Some(Code::ChartCopy.because(format!(
+            "the folder charts/ beside {chart} has another version of {name}, and {effect}; \
              change both by a commit, or let a bot write that folder (`muster partition set --generated`)"
-        ))
+        )))
     }
 }
 
@@ -140,13 +178,14 @@ mod tests {
 
     #[test]
     fn only_another_version_of_the_same_chart_is_in_the_way() {
-        let app = Dependency { name: "app".to_owned(), version: "1.3.0".to_owned() };
+        let [app, alias] = ["1.3.0", "1.1.0"].map(|version| Dependency { name: "app".to_owned(), version: version.to_owned() });
+        let all = [app.clone(), alias];
         let is_refused = |names: &[&str]| {
             let copies: Vec<String> = names.iter().filter_map(|name| app.version_of_archive(name)).map(str::to_owned).collect();
-            app.without_effect("Chart.yaml", &copies).is_some()
+            app.other_copy("Chart.yaml", &all, &copies).is_some()
         };
-        assert!(is_refused(&["app-1.2.0.tgz"]) && is_refused(&["app-1.3.0-rc.1.tgz"]));
-        assert!(!is_refused(&["app-v1.3.0.tgz"]) && !is_refused(&["app-1.2.0.tgz", "app-1.3.0.tgz"]));
+        assert!(is_refused(&["app-1.1.0.tgz"]) && is_refused(&["app-1.3.0-rc.1.tgz"]) && is_refused(&["app-1.2.0.tgz", "app-1.3.0.tgz"]));
+        assert!(!is_refused(&["app-v1.3.0.tgz"]) && !is_refused(&["app-1.1.0.tgz", "app-1.3.0.tgz"]));
         assert!(!is_refused(&["app-2fa-1.0.0.tgz", "app-db-1.0.0.tgz", "apple-1.0.0.tgz", ".gitkeep"]));
     }
 }

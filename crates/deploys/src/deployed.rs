@@ -6,12 +6,12 @@ use model::paths::check_path;
 use places::Places;
 use serde_json::Value;
 
-use crate::charts;
-use crate::file_names::is_chart_lock;
+use crate::file_names::{is_chart, is_chart_lock};
 use crate::layout::{Declared, ServiceLayout};
 use crate::leaves::{self, INNER, Leaf, text_of};
 use crate::markers::Markers;
 use crate::versions::is_release;
+use crate::{app_version, charts};
 
 /// Keys of one file.
 const KEYS_MAX: usize = 2_000;
@@ -72,6 +72,14 @@ pub(crate) fn keys_with(path: &str, text: &str, declared: Option<&Declared>) -> 
 /// As [`keys`], with what the layout says about the file, or about the folder around it.
 pub fn keys_by_layout(path: &str, text: &str, layout: Option<&ServiceLayout>) -> Vec<Edit> {
     let Some(layout) = layout else { return keys(path, text) };
+    let mut keys = keys_in_layout(path, text, layout);
+    if is_chart(path) && !keys.contains(&app_version::place()) && charts::has_app_version(text) {
+        keys.push(app_version::place());
+    }
+    keys
+}
+
+fn keys_in_layout(path: &str, text: &str, layout: &ServiceLayout) -> Vec<Edit> {
     if let Some(declared) = layout.declared(path) {
         return keys_with(path, text, Some(&declared));
     }
@@ -212,6 +220,10 @@ mod tests {
             ("spec: {chart: {spec: {chart: shop, version: 1.2.3}}}", "spec.chart.spec.version"),
             ("sources: [{chart: shop, targetRevision: 1.2.3}, {path: a, targetRevision: HEAD}]", "sources[chart=shop].targetRevision"),
             ("version: 1\ndependencies: [{name: db, version: 2}]", "dependencies[name=db].version"),
+            (
+                "helmCharts: [{name: board, releaseName: a, version: 1.0.0}, {name: board, releaseName: b, version: 2.0.0}]",
+                "helmCharts[releaseName=a].version helmCharts[releaseName=b].version",
+            ),
             ("kind: Job\nmetadata: {name: a}\nimageTag: v1\n---\nimageTag: v2", "#Job/a imageTag #1 imageTag"),
             ("kind: OCIRepository\nspec: {url: 'oci://r/a', ref: {tag: 1.2.3, digest: 'sha256:1'}}", "spec.ref.digest spec.ref.tag"),
             ("kind: OCIRepository\nspec: {ref: {semver: '>=1'}}\n---\nkind: Link\nspec: {ref: {tag: a}}", ""),

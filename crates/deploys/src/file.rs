@@ -9,6 +9,8 @@ use model::secrets::{Audience, Origin, Patterns, is_secret};
 use places::Places;
 use serde_json::Value;
 
+use crate::doubts::Use;
+
 /// A file at one commit, with the settings of its partition.
 pub struct File<'f> {
     pub path: &'f str,
@@ -23,6 +25,7 @@ pub struct File<'f> {
     pub audience: Audience,
     reader: RefCell<Reader>,
     documents: OnceCell<Result<Vec<Value>, Refusal>>,
+    uses: OnceCell<Vec<Vec<Use>>>,
 }
 
 /// By path. An error says why the file is not available. A file that does not exist has no entry.
@@ -40,6 +43,7 @@ impl<'f> File<'f> {
             audience: Audience::Trusted,
             reader: RefCell::default(),
             documents: OnceCell::new(),
+            uses: OnceCell::new(),
         }
     }
 
@@ -70,6 +74,11 @@ impl<'f> File<'f> {
     /// With each YAML alias replaced by what it repeats.
     pub(crate) fn documents(&self) -> Result<&[Value], &Refusal> {
         self.documents.get_or_init(|| edits::documents_resolved(self.path, self.text, self.format)).as_deref()
+    }
+
+    /// The images that it has several times with one tag.
+    pub(crate) fn uses(&self) -> &[Vec<Use>] {
+        self.uses.get_or_init(|| Use::groups(self))
     }
 
     pub(crate) fn has_aliases(&self) -> bool {

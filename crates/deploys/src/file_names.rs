@@ -4,12 +4,22 @@ use model::paths::file_name;
 
 use crate::layout::folder_of;
 
+pub(crate) const CHART: &str = "Chart.yaml";
 /// The files with the dependencies of a chart, each with its lock. A chart with `apiVersion: v1` has the second pair.
-const LOCKS: [(&str, &str); 2] = [("Chart.yaml", "Chart.lock"), ("requirements.yaml", "requirements.lock")];
+const LOCKS: [(&str, &str); 2] = [(CHART, "Chart.lock"), ("requirements.yaml", "requirements.lock")];
 pub(crate) const KUSTOMIZATIONS: [&str; 2] = ["kustomization.yaml", "kustomization.yml"];
 
 pub(crate) fn is_kustomization(path: &str) -> bool {
     KUSTOMIZATIONS.contains(&file_name(path))
+}
+
+pub fn is_chart(path: &str) -> bool {
+    file_name(path) == CHART
+}
+
+/// The path of the chart whose folder would have this file.
+pub(crate) fn chart_beside(path: &str) -> String {
+    format!("{}{CHART}", folder_of(path))
 }
 
 /// Helm writes this file from `Chart.yaml`, so its versions are not those of a service.

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use edits::images::KeyKind;
 use edits::{Edit, Step};
 use model::decide::values::Kept;
 use model::decide::values::order::Mark;
@@ -10,6 +11,7 @@ use model::request::{Change, FileEdit, place_of};
 use model::secrets::Patterns;
 use places::Places;
 
+use crate::app_version::is_empty;
 use crate::file::{File, Files};
 use crate::layout::{Chain, ServiceLayout};
 use crate::outline::kustomize_image;
@@ -53,19 +55,42 @@ impl Readers {
 /// A tag with its digest, or any other value. A missing key, a `null` and an empty text all give `None`.
 type Received = [Option<String>; 2];
 
+/// The keys that give a cell its value and its partner, among the files that `counts` accepts.
+fn sources<'t>(table: &'t Table, cell: &Cell, counts: impl Fn(&Chain, &str) -> bool) -> [Option<&'t Key>; 2] {
+    let winners = [Some(&cell.value), cell.partner.as_ref()].map(|layers| {
+        let mut keys = layers?.keys.iter().map(|key| &table.known.keys[*key]);
+        keys.rfind(|key| key.value != Kept::Missing && counts(&cell.chain, &key.path))
+    });
+
+    // An empty tag without a digest stands for `appVersion`.
+    match cell.app_version.map(|key| &table.known.keys[key]) {
+        Some(app_version) if app_version.value != Kept::Missing && winners.iter().flatten().all(|key| is_empty(&key.value)) => {
+            winners.map(|winner| winner.map(|key| if KeyKind::of(&key.name) == KeyKind::Tag { app_version } else { key }))
+        }
+        _ => winners,
+    }
+}
+
 /// What one environment gets for a key, from the files that `counts` accepts. Several containers can give several values.
 fn received(table: &Table, key: &Key, environment: &str, counts: impl Fn(&Chain, &str) -> bool) -> BTreeSet<Received> {
-    let value = |cell: &Cell, layers: &Layers| {
-        let mut keys = layers.keys.iter().map(|key| &table.known.keys[*key]);
-        let winner = keys.rfind(|key| key.value != Kept::Missing && counts(&cell.chain, &key.path))?;
-        match &winner.value {
-            Kept::Value(value) if value.is_null() || value == "" => None,
-            Kept::Digest(digest) => Some(digest.clone()),
-            value => Some(without_name(&winner.name, &value.in_words().unwrap_or_default()).trim_start_matches(':').to_owned()),
-        }
+    let value = |winner: &Key| match &winner.value {
+        value if is_empty(value) => None,
+        Kept::Digest(digest) => Some(digest.clone()),
+        value => Some(without_name(&winner.name, &value.in_words().unwrap_or_default()).trim_start_matches(':').to_owned()),
     };
     let cells = cells_with(table, key).filter(|cell| cell.chain.environment == environment);
-    cells.map(|cell| [value(cell, &cell.value), cell.partner.as_ref().and_then(|partner| value(cell, partner))]).collect()
+    cells.map(|cell| sources(table, cell, &counts).map(|winner| winner.and_then(value))).collect()
+}
+
+/// For each environment that reads this key, the value that wins there. The digest stands for a tag that has none.
+pub fn results(table: &Table, file: &FileEdit) -> Vec<Kept> {
+    let Some(number) = table.number_of(&file.path, &ChangedPlace(Some(&file.edit)).key()) else { return Vec::new() };
+    let result = |cell: &Cell| {
+        let found = sources(table, cell, |_, _| true);
+        let deciding = found.iter().flatten().find(|key| !is_empty(&key.value)).copied().or(found[0]);
+        deciding.map_or(Kept::Missing, |key| key.value.clone())
+    };
+    cells_with(table, &table.known.keys[number]).map(result).collect()
 }
 
 fn cells_with<'t>(table: &'t Table, key: &Key) -> impl Iterator<Item = &'t Cell> + use<'t> {
@@ -110,11 +135,14 @@ pub fn passed_hold<'p>(before: &'p Table, after: &Table, texts: [&Texts; 2], hol
         let hold = holds.iter().find(|hold| deciding().any(|key| holds_key(hold, &before.known.keys[*key])))?;
 
         let environment = cell.chain.environment.as_str();
-        let [old, new] = [before, after].map(|table| received(table, before.key(cell), environment, |_, _| true));
-        let [had_image, has_image] = [before, after].map(|table| sets_an_image(table, before.key(cell), environment));
-        let [had_lost, has_lost] = texts.map(|texts| is_dropped(before.key(cell), &cell.chain, texts));
+        let key = before.written_key(cell);
+        let [old, new] = [before, after].map(|table| received(table, key, environment, |_, _| true));
+        let [had_image, has_image] = [before, after].map(|table| sets_an_image(table, key, environment));
+        let [had_lost, has_lost] = texts.map(|texts| is_dropped(key, &cell.chain, texts));
         let is_overridden = overrides_of(after, hold, environment) > overrides_of(before, hold, environment) || has_lost && !had_lost;
-        (old != new || had_image && !has_image || is_overridden).then_some((hold, environment))
+        let follows_chart = || cells_with(after, key).any(|other| other.chain.environment == environment && other.empty_tag.is_some());
+        let has_left_chart = cell.empty_tag.is_some() && !follows_chart();
+        (old != new || had_image && !has_image || is_overridden || has_left_chart).then_some((hold, environment))
     })
 }
 
@@ -139,8 +167,8 @@ pub fn has_other_source(earlier: &Table, after: &Table, file: &FileEdit, from: &
     let Some(number) = after.number_of(&file.path, &ChangedPlace(Some(&file.edit)).key()) else { return false };
     let key = &after.known.keys[number];
     let source = |table: &Table, cell: &Cell| {
-        let mut keys = cell.value.keys.iter().map(|key| &table.known.keys[*key]);
-        keys.rfind(|key| key.value != Kept::Missing && counts_for(&file.path, &cell.chain, &key.path)).map(|key| key.path.clone())
+        let [winner, _] = sources(table, cell, |chain, path| counts_for(&file.path, chain, path));
+        winner.map(|key| key.path.clone())
     };
 
     cells_with(after, key).filter(|cell| source(after, cell).is_some_and(|path| path == file.path)).any(|cell| {
@@ -175,7 +203,7 @@ pub fn expects_only_own_environment(change: &Change, layout: &ServiceLayout) -> 
 
     let mut chains: Vec<&Chain> = parts.iter().flat_map(|part| &part.chains).collect();
     chains.retain(|chain| edited.iter().any(|path| chain.position(path).is_some()));
-    expected.iter().all(|path| chains.iter().any(|chain| chain.position(path).is_some()))
+    expected.iter().all(|path| chains.iter().any(|chain| chain.reads(path)))
 }
 
 #[cfg(test)]

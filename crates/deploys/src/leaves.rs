@@ -9,7 +9,7 @@ use serde_json::{Map, Value};
 /// The step into a YAML document inside a text.
 pub(crate) const INNER: &str = "|yaml";
 /// The first of these keys that tells a list item from the others selects it.
-const SELECTORS: [&str; 7] = ["name", "alias", "chart", "target.name", "target.kind", "path", "ref"];
+const SELECTORS: [&str; 8] = ["name", "alias", "chart", "target.name", "target.kind", "path", "ref", "releaseName"];
 /// Items of one list.
 const ITEMS_MAX: usize = 2_000;
 

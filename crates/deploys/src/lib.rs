@@ -7,17 +7,19 @@
 //! 3. `promotion.rs` and `rollback.rs`: the two plans that use this value.
 //! 4. `inheritance.rs`: a round compares what the environments get before and after a change.
 
+mod app_version;
 pub mod charts;
 pub mod deployed;
 pub mod differences;
 pub mod differing;
+pub mod doubts;
 pub mod file;
 pub mod file_names;
 pub mod inheritance;
 mod items;
 pub mod layout;
 mod leaves;
-pub mod markers;
+mod markers;
 pub mod outline;
 pub mod promotion;
 pub mod recording;

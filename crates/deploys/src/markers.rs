@@ -1,14 +1,13 @@
 //! The comments by which a team lets Flux's image automation write a value: `tag: 1.0.0 # {"$imagepolicy": "apps:shop:tag"}`.
 
 use edits::Edit;
-use model::request::ChangedPlace;
 use serde_json::Value;
 
 use crate::file::File;
 use crate::leaves::{keys_of, text_of};
 use crate::versions::whole_value;
 
-const MARKER: &str = "$imagepolicy";
+pub(crate) const MARKER: &str = "$imagepolicy";
 
 /// The key and the value of each marked line. A marker that ends in `:name` is for the name of an image, and does not count.
 pub(crate) struct Markers<'t>(Vec<(&'t str, &'t str)>);
@@ -34,20 +33,14 @@ impl<'t> Markers<'t> {
     }
 }
 
-/// A warning if Flux writes this place too.
-pub fn flux_warning(file: &File<'_>, place: &Edit) -> Option<String> {
+/// Whether Flux writes this place too.
+pub(crate) fn is_marked(file: &File<'_>, place: &Edit) -> bool {
     let markers = Markers::of(file.text);
     if markers.0.is_empty() {
-        return None;
+        return false;
     }
 
     let whole = Edit { at: whole_value(&place.at).to_vec(), ..place.clone() };
-    let value = file.raw_value(&whole).ok()??;
-    markers.has(keys_of(&whole.at).last()?, &value).then(|| {
-        format!(
-            "Flux also writes {}, and a hold does not stop it. So it can undo this change. Remove the comment with {MARKER}, \
-             or run `flux suspend image update`.",
-            ChangedPlace(Some(place)).in_words(file.path)
-        )
-    })
+    let Ok(Some(value)) = file.raw_value(&whole) else { return false };
+    keys_of(&whole.at).last().is_some_and(|key| markers.has(key, &value))
 }

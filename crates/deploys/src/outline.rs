@@ -14,10 +14,11 @@ use serde_json::Value;
 
 use crate::deployed::{Certainty, each_version};
 use crate::file::File;
-use crate::file_names::is_kustomization;
-use crate::layout::{Declared, folder_of};
+use crate::file_names::{is_chart, is_kustomization};
+use crate::layout::{Declared, ServiceLayout, folder_of};
 use crate::leaves::Leaf;
 use crate::versions::whole_value;
+use crate::{app_version, charts};
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -36,6 +37,9 @@ pub struct Outline {
     /// The folders on which a kustomization builds, each with a final slash.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) bases: Vec<String>,
+    /// Of a chart: the keys below which its values are those of other charts.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) subcharts: Vec<String>,
     #[serde(skip)]
     positions: Positions,
 }
@@ -67,8 +71,27 @@ impl Outline {
         Self { is_unknown: true, ..Self::default() }
     }
 
-    /// `declared` is `None` if the layout does not have the file. Secrets are left out.
-    pub fn of(file: &File<'_>, declared: Option<&Declared>) -> Self {
+    /// Secrets are left out.
+    pub fn of(file: &File<'_>, layout: Option<&ServiceLayout>) -> Self {
+        let outline = Self::of_keys(file, layout.and_then(|layout| layout.declared(file.path)).as_ref());
+        if layout.is_some() && is_chart(file.path) && !outline.is_unknown { outline.with_chart(file) } else { outline }
+    }
+
+    /// The declared files may have an empty tag that stands for `appVersion`.
+    fn with_chart(mut self, file: &File<'_>) -> Self {
+        if let Err(refusal) = file.documents() {
+            return Self { cause: Some(refusal.cause.to_string()), ..Self::unknown() };
+        }
+
+        let place = app_version::place();
+        if charts::has_app_version(file.text) && !self.all().any(|version| version.place.at == place.at) {
+            self.possible.push(Version { place, object: None, image: None });
+        }
+        Self { subcharts: charts::subcharts(file.text), ..self }
+    }
+
+    /// `declared` is `None` if the layout does not have the file.
+    fn of_keys(file: &File<'_>, declared: Option<&Declared>) -> Self {
         // The text of a link is the path to which it points.
         if !file.text.is_empty() && !file.text.contains(['\n', ':', '=', '#', '{', ' ']) {
             return Self::unknown();

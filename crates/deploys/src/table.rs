@@ -1,7 +1,9 @@
 //! What each service runs in each environment. The team's layout decides that for its files, and the guess by names for all others.
 
+mod absent;
 mod cell;
 mod declared;
+mod empty_tags;
 mod folders;
 mod warnings;
 
@@ -103,8 +105,7 @@ impl Known {
                 None => drop(self.outlines.remove(path)),
                 Some(Err(_)) => drop(self.outlines.insert(path.clone(), Outline::unknown())),
                 Some(Ok(file)) => {
-                    let declared = self.layout.as_ref().and_then(|layout| layout.declared(path));
-                    let outline = Outline::of(file, declared.as_ref());
+                    let outline = Outline::of(file, self.layout.as_ref());
                     read_keys(path, file, &outline, &mut keys);
                     self.outlines.insert(path.clone(), outline);
                 }
@@ -155,11 +156,17 @@ impl Table {
             let service = table.service_around(&line).map_or(line.service.clone(), str::to_owned);
             table.lines.push(Line { service, ..line });
         }
+        empty_tags::drop_lines_of_charts(&table.known, &mut table.lines);
         table
     }
 
     pub fn key(&self, cell: &Cell) -> &Key {
         &self.known.keys[cell.value.winner]
+    }
+
+    /// As [`Self::key`], but an empty tag stays itself.
+    pub fn written_key(&self, cell: &Cell) -> &Key {
+        &self.known.keys[cell.written_key()]
     }
 
     /// Whether an earlier file has a value for the key that wins.
@@ -232,6 +239,8 @@ fn guessed_lines(known: &Known, declared: &BTreeSet<&String>) -> Vec<Line> {
             partner: None,
             chain: Arc::default(),
             is_inherited: false,
+            app_version: None,
+            empty_tag: None,
         };
         let mut cells: Vec<Cell> = by_environment.into_iter().map(cell).collect();
         cells.sort_by_key(|cell| cell.environment.as_deref().and_then(stage));

@@ -1,6 +1,26 @@
 //! What each code of a batch or a request means. Answers, the page, the command and chat messages take their sentences from here.
 
+use serde::{Deserialize, Serialize};
+
+use crate::decide::values::order::SUPERSEDED;
+use crate::state::ALREADY_APPLIED;
+
+/// The cause of a refusal of the API, if a client must know more than the type of the problem.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum RefusalCode {
+    /// No rule covers the target, or only rules for operators do. So the target may be mistyped.
+    NoRuleForTarget,
+    NeedsReason,
+    /// The recorded history has no value for a rollback.
+    NoEarlierValue,
+    /// A code of a newer release.
+    #[serde(other)]
+    Other,
+}
+
 pub const OFFBOARDED: &str = "offboarded";
+pub const SOURCE_ROLLED_BACK: &str = "source_rolled_back";
 pub const ROUND_DIED: &str = "round_died";
 pub const PARTITION_REMOVED: &str = "partition_removed";
 
@@ -43,7 +63,7 @@ pub const SENTENCES: &[(&str, &str)] = &[
     ("target_moved", "the target branch got a new commit while Muster made the commit of the batch"),
     (
         "target_red",
-        "the target branch itself is broken, so other requests go first; Muster withdraws a change if a newer one sets the same places",
+        "the target branch itself is broken, so other requests go first; Muster withdraws a change if a newer one sets the same keys",
     ),
     ("target_rewritten", "a force-push removed the commit on which the batch was built from the target branch"),
     ("target_was_red", "the pipeline failed while the target branch itself was broken"),
@@ -57,14 +77,15 @@ pub const SENTENCES: &[(&str, &str)] = &[
     // The request does not fit the target branch.
     ("base_mismatch", "a file is not in the state that the request expects"),
     ("base_missing", "the request would replace an existing file, and does not say which content it expects there"),
-    ("changed_by_others", "a commit that Muster did not make changed a place of the request after it was first sent"),
+    ("changed_by_others", "a commit that Muster did not make changed a key of the request after it was first sent"),
+    ("doubtful", "an environment may not get the values of the request, or only some of them"),
     ("edit_refused", "an edit of the request cannot be applied to its file"),
     ("entry_file_missing", "the file that should contain the access does not exist"),
     ("entry_stays", "the change would leave the access in its file"),
-    ("held", "a place is held; the hold lands first, and no job may change the place until it is released"),
-    ("landed_before", "the same build has landed before, and a later change of its place stays"),
-    ("late_sequence", "a later change of the same place has landed"),
-    ("partly_late", "a later change has set a part of the places, and the rest of the request cannot land alone"),
+    ("held", "a key is held; the hold lands first, and no job may change the key until it is released"),
+    ("landed_before", "the same build has landed before, and a later change of its key stays"),
+    ("late_sequence", "a later change of the same key has landed"),
+    ("partly_late", "a later change has set a part of the keys, and the rest of the request cannot land alone"),
     ("path_differs_in_case", "a path differs from another one only in upper and lower case"),
     ("path_encrypted", "Git encrypts a file of the request by a filter, and Muster would write it in clear text"),
     ("path_not_allowed", "the partition does not allow a path that the request writes"),
@@ -76,8 +97,9 @@ pub const SENTENCES: &[(&str, &str)] = &[
     // The request ends without a batch.
     ("expired", "the request expired before a round took it"),
     ("revoked", "a revoke of the same access arrived before the request was merged"),
-    ("outdated", "a newer request has set one of its places, so Muster did not try it again and made none of its changes"),
-    ("superseded", "a newer request sets the same places"),
+    ("outdated", "a newer request has set one of its keys, so Muster did not try it again and made none of its changes"),
+    (SOURCE_ROLLED_BACK, "the promoted version was rolled back in the environment that it comes from"),
+    ("superseded", "a newer request sets the same keys"),
     // The proposal is REFUSED.
     ("access_changed", "another request for the same access was admitted while the proposal was open"),
     ("forgotten", "an operator removed the data of a person in the proposal"),
@@ -101,39 +123,48 @@ pub fn sentence(code: Option<&str>) -> Option<&'static str> {
     SENTENCES.iter().find(|(known, _)| Some(*known) == code).map(|(_, sentence)| *sentence)
 }
 
-/// Whether the message of a request that changed nothing already says what the sentence of its code says.
-pub fn repeats_sentence(code: Option<&str>, message: Option<&str>) -> bool {
-    code == Some(crate::state::ALREADY_APPLIED) && message.is_some_and(|message| message.starts_with("nothing to "))
+/// The message of these codes says what their sentence says, and more.
+const WITH_FULL_MESSAGE: [&str; 2] = [ALREADY_APPLIED, SUPERSEDED];
+
+/// The sentence of a code, and the details of its message. A code without a sentence stands for itself.
+pub fn in_words(code: Option<&str>, message: Option<&str>) -> Option<String> {
+    let meaning = sentence(code).or(code);
+    let Some(message) = message else { return meaning.map(str::to_owned) };
+    let is_full = code.is_some_and(|code| WITH_FULL_MESSAGE.contains(&code));
+    match meaning {
+        Some(meaning) if !is_full => Some(format!("{meaning}: {message}")),
+        _ => Some(message.to_owned()),
+    }
 }
 
-/// `sentence (code: message)`, as far as the parts are known.
-pub fn explained(code: Option<&str>, message: Option<&str>) -> Option<String> {
-    if repeats_sentence(code, message) {
-        return Some(format!("{} ({})", message?, code?));
-    }
-    let stored = match (code, message) {
-        (Some(code), Some(message)) if !message.starts_with(code) => format!("{code}: {message}"),
-        _ => message.or(code)?.to_owned(),
-    };
-    Some(sentence(code).map_or_else(|| stored.clone(), |sentence| format!("{sentence} ({stored})")))
+/// As [`in_words`], for an answer that has no member for the code.
+pub fn with_code(code: Option<&str>, message: Option<&str>) -> Option<String> {
+    let words = in_words(code, message)?;
+    Some(if sentence(code).is_some() { format!("{words} ({})", code?) } else { words })
 }
 
 #[cfg(test)]
 mod tests {
-    use super::explained;
+    use super::{in_words, with_code};
 
     #[test]
-    fn an_explanation_has_the_sentence_and_names_the_code_once() {
+    fn a_code_and_its_message_make_one_sentence() {
         for (code, message, said) in [
-            (Some("pipeline_canceled"), None, Some("the pipeline was cancelled (pipeline_canceled)")),
-            (Some("pipeline_canceled"), Some("by ann"), Some("the pipeline was cancelled (pipeline_canceled: by ann)")),
-            (Some("pipeline_canceled"), Some("pipeline_canceled: !1"), Some("the pipeline was cancelled (pipeline_canceled: !1)")),
-            (Some("already_applied"), Some("nothing to add"), Some("nothing to add (already_applied)")),
+            (Some("pipeline_canceled"), None, Some("the pipeline was cancelled")),
+            (Some("pipeline_canceled"), Some("by ann"), Some("the pipeline was cancelled: by ann")),
+            (Some("already_applied"), Some("nothing to add"), Some("nothing to add")),
+            (Some("already_applied"), None, Some("the target branch already had the change")),
             (Some("of_tomorrow"), Some("why"), Some("of_tomorrow: why")),
             (None, Some("why"), Some("why")),
             (None, None, None),
         ] {
-            assert_eq!(explained(code, message).as_deref(), said);
+            assert_eq!(in_words(code, message).as_deref(), said);
         }
+    }
+
+    #[test]
+    fn a_code_is_named_once() {
+        assert_eq!(with_code(Some("pipeline_failed"), None).as_deref(), Some("the pipeline failed (pipeline_failed)"));
+        assert_eq!(with_code(Some("of_tomorrow"), Some("why")).as_deref(), Some("of_tomorrow: why"));
     }
 }

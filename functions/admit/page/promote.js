@@ -3,25 +3,27 @@
 import { newKey, post, Refusal, withChange } from "muster/api.js";
 import { arrow, valueList } from "muster/changes.js";
 import { element } from "muster/elements.js";
-import { button, confirmThen, field, problem, showDialog, textInput, watchUser } from "muster/forms.js";
-import { fill } from "muster/header.js";
+import { button, confirmThen, field, showDialog, textInput, watchUser } from "muster/forms.js";
+import { showProblem, underway } from "muster/notices.js";
 import { problemInWords } from "muster/problems.js";
 import { sentence } from "muster/words.js";
 
 /** @import { PromotedService } from "muster/answers.js" */
+/** @import { Notice } from "muster/notices.js" */
 
 /**
  * The members of the action `plan_promotion`.
  * @typedef {{target_key: string, from: string, to: string, services: string[]} & Overruled} Wanted
- * @typedef {{unapplied?: boolean, rolled_back?: boolean, other_image?: boolean}} Overruled
+ * @typedef {{unapplied?: boolean, rolled_back?: boolean, other_image?: boolean, anyway?: boolean}} Overruled
  */
 
-/** The states that a person can overrule. Each is also the name of the member that does so. @type {Record<string, string>} */
-const OVERRULE = {
-  unapplied: "Include what is not applied…",
-  rolled_back: "Include what was rolled back…",
-  other_image: "Include what has another image…",
-};
+/** The states that a person can overrule, each with the member that does so. */
+const OVERRULE = [
+  { state: "unapplied", member: "unapplied", text: "Include what is not applied…" },
+  { state: "rolled_back", member: "rolled_back", text: "Include what was rolled back…" },
+  { state: "other_image", member: "other_image", text: "Include what has another image…" },
+  { state: "doubtful", member: "anyway", text: "Include what is doubtful…" },
+];
 
 /** @param {Wanted} wanted @returns {Promise<PromotedService[]>} */
 async function readPlan(wanted) {
@@ -31,7 +33,7 @@ async function readPlan(wanted) {
 }
 
 /** @param {PromotedService} planned @param {string} from @param {HTMLElement | undefined} box only if it can be sent */
-function serviceLine({ service, reason, values, notes, left_behind }, from, box) {
+function serviceLine({ service, state, reason, values, notes, left_behind, doubts = [] }, from, box) {
   const same = left_behind ? "Muster has nothing to copy" : `it has the versions of ${from} already`;
   const name = element("strong", {}, service);
   const changes = values.map((value) => element("div", { title: `${value.path} ${value.key}` },
@@ -39,6 +41,7 @@ function serviceLine({ service, reason, values, notes, left_behind }, from, box)
   return element("li", { "aria-label": service },
     element("div", { class: "heading" }, box ? element("label", { class: "check" }, box, name) : name, element("div", {}, changes)),
     !box && element("div", { class: "quiet" }, `Not promoted: ${reason ?? same}.`),
+    state !== "doubtful" && doubts.map(({ message }) => element("div", { class: "wait" }, `Warning: ${message}.`)),
     notes.map((note) => element("div", { class: "wait" }, note)));
 }
 
@@ -53,7 +56,7 @@ function offersOf({ service, request }) {
  * One call admits all changes, so they share a round.
  * @param {ReturnType<typeof offersOf>} offers
  * @param {string} reason
- * @returns {Promise<string>} what has happened
+ * @returns {Promise<Notice>} what has happened
  */
 async function send(offers, reason) {
   const chosen = offers.filter(({ box }) => box.checked);
@@ -66,6 +69,7 @@ async function send(offers, reason) {
   const waiting = [];
   const proposed = [];
   const refusals = [];
+  const followed = [];
   for (const [at, { service, box }] of chosen.entries()) {
     const { request, http_status, problem } = results[at];
     if (!request) {
@@ -74,6 +78,7 @@ async function send(offers, reason) {
     }
     box.checked = false;
     box.disabled = true;
+    followed.push({ ...request, name: service });
     if ("operation_id" in request && request.operation_id) waiting.push(service);
     else proposed.push(service);
   }
@@ -83,7 +88,7 @@ async function send(offers, reason) {
     ...(proposed.length > 0 ? [`Waiting for approval: ${proposed.join(", ")}.`] : []),
   ];
   if (refusals.length > 0) throw new Error([...sent, ...refusals].join("\n"));
-  return sent.join(" ");
+  return underway(sent.join(" "), followed);
 }
 
 /** @param {Wanted} wanted */
@@ -94,8 +99,7 @@ async function confirmPlan(wanted) {
     services = await readPlan(wanted);
   } catch (error) {
     if (isLate()) return;
-    scrollTo(0, 0);
-    return fill("#done", problem(error));
+    return showProblem(error);
   }
   if (isLate()) return;
 
@@ -105,10 +109,10 @@ async function confirmPlan(wanted) {
   const values = services.flatMap((planned) => planned.values);
   const files = values.length > 0 && element("details", {}, element("summary", {}, "Files and keys"), valueList(values));
   const parts = [element("ul", { class: "box promoted" }, lines), files];
-  const overruling = Object.entries(OVERRULE).filter(([name]) => services.some(({ state }) => state === name)).map(([name, text]) =>
+  const overruling = OVERRULE.filter(({ state }) => services.some((planned) => planned.state === state)).map(({ member, text }) =>
     element("div", {}, button(text, { class: "danger" }, () => {
       document.querySelector("dialog")?.close();
-      confirmPlan({ ...wanted, [name]: true });
+      confirmPlan({ ...wanted, [member]: true });
     })));
 
   if (offers.length === 0) {

@@ -1,10 +1,10 @@
 // Rolling a value back, holding it, and ending its hold.
 
-import { Refusal, call, post, postRequest, read, readSeldom } from "muster/api.js";
+import { Refusal, call, post, postRequest, read } from "muster/api.js";
 import { valueList } from "muster/changes.js";
 import { element } from "muster/elements.js";
-import { button, confirmThen, field, problem, showDialog, textInput, watchUser } from "muster/forms.js";
-import { fill } from "muster/header.js";
+import { button, confirmThen, field, showDialog, textInput, watchUser } from "muster/forms.js";
+import { showProblem, succeeded, underway } from "muster/notices.js";
 import { approversInWords } from "muster/words.js";
 
 /** @import { HistoryEntry, Hold, PresentValue, Request } from "muster/answers.js" */
@@ -35,14 +35,20 @@ class IncompletePlan extends Refusal {}
 /**
  * Lets the server read the target branch. In an outage of the forge, a hold must still begin, so only a rejection is thrown.
  * @param {{target_key?: string, path?: string, key?: string, change?: string}} members of the action `try_rollback`
- * @returns {Promise<boolean>} whether the branch was read
+ * @returns {Promise<string[] | null>} the doubts, which a person can accept; `null` if the branch was not read
  */
 async function tried(members) {
   const answer = await post("ops", { action: "try_rollback", ...members }).catch(() => null);
-  if (answer?.outcome !== "done") return false;
+  if (answer?.outcome !== "done") return null;
   if (answer.plan_again) throw new IncompletePlan(409, `Nothing was sent: ${answer.rejection}.`);
-  if (answer.rejection) throw new Refusal(409, `Nothing was sent: ${answer.rejection}.`);
-  return true;
+  const doubts = (answer.doubts ?? []).map(({ message }) => `${message}.`);
+  if (answer.rejection && doubts.length === 0) throw new Refusal(409, `Nothing was sent: ${answer.rejection}.`);
+  return doubts;
+}
+
+/** It edits the text, because a reader of JSON would turn `1.10` into `1.1`. @param {string} change */
+function acceptingDoubts(change) {
+  return change.replace("{", '{"anyway":true,');
 }
 
 /** If the history has no earlier value of the key, the server looks for one in Git. @param {Record<string, string>} query */
@@ -79,16 +85,15 @@ function chooseReading(readings, query) {
 async function confirmPlan(wanted, query, isFirstPlan = true) {
   const isLate = watchUser();
   let plan;
-  let isChecked = false;
+  let doubts;
   try {
     plan = await readPlan(query);
-    isChecked = await tried({ target_key: plan.target_key, change: plan.change });
+    doubts = await tried({ target_key: plan.target_key, change: plan.change });
   } catch (error) {
     if (isLate()) return;
     if (error instanceof IncompletePlan && isFirstPlan) return confirmPlan(wanted, query, false);
     if (error instanceof Refusal && error.problem?.readings) return chooseReading(error.problem.readings, query);
-    scrollTo(0, 0);
-    return fill("#done", problem(error));
+    return showProblem(error);
   }
   if (isLate()) return;
   const { values, subject_id, target_key, change, approval, passed_over = [], environments = [] } = plan;
@@ -96,8 +101,14 @@ async function confirmPlan(wanted, query, isFirstPlan = true) {
   if (environments.length > 0) notes.push(`The file is shared, so this changes ${environments.join(", ")}.`);
   const verb = plan.undoes_rollback ? UNDO : wanted;
   if (verb === UNDO) notes.push("This brings back the value that a rollback has taken away.");
-  if (!isChecked) notes.push("Muster could not check whether the target branch still has these values.");
+  if (!doubts) notes.push("Muster could not check whether the target branch still has these values.");
   const shown = [valueList(values), ...notes.map((note) => element("p", { class: "notice" }, note))];
+  const accepted = doubts ?? [];
+  if (accepted.length > 0) {
+    const box = element("input", { type: "checkbox", required: "" });
+    shown.push(...accepted.map((doubt) => element("p", { class: "notice bad" }, doubt)),
+      element("label", { class: "check" }, box, `${verb} anyway`));
+  }
   const reason = textInput("reason", "", { required: "", maxlength: "1000" });
   const effect = element("p", {}, approval && `${approversInWords(approval.needed, approval.approvers)} `,
     Boolean(approval?.needed) && "Nothing is held until then. ",
@@ -105,10 +116,11 @@ async function confirmPlan(wanted, query, isFirstPlan = true) {
   confirmThen(`${verb}?`, [...shown, effect, field("Reason", reason, "(jobs that the hold stops show it)")], verb, async () => {
     const request = { action: "change", subject_id, target_key, hold: true, sequence_of_place: true, reason: reason.value.trim() };
     // A deploy may have merged while the dialog was open.
-    if (isChecked) await tried({ target_key, change });
-    const answer = await postRequest(request, change);
-    if (!answer.operation_id) return "The request waits for approval.";
-    return "The change waits for its merge. Its hold stays if its pipeline fails, but ends if it is rejected.";
+    const later = doubts && (await tried({ target_key, change }))?.find((doubt) => !accepted.includes(doubt));
+    if (later) throw new Refusal(409, `Nothing was sent: ${later}`);
+    const answer = await postRequest(request, accepted.length > 0 ? acceptingDoubts(change) : change);
+    const waits = "The change waits for its merge. Its hold stays if its pipeline fails, but ends if it is rejected.";
+    return underway(answer.operation_id ? waits : "The request waits for approval.", [{ ...answer, name: "the change with your hold" }]);
   });
 }
 
@@ -134,7 +146,7 @@ export function returnButton(value, entry, wasRolledBack) {
 export async function undoButton({ status, action, operation_id }, isHeld) {
   if (status !== "MERGED" || action !== "change") return null;
   const query = { request: operation_id };
-  const plan = await readSeldom("values/rollback", query).catch(() => null);
+  const plan = await read("values/rollback", query).catch(() => null);
   const otherwise = isHeld ? UNDO_HELD : "Roll back";
   const verb = plan?.undoes_rollback ? UNDO : otherwise;
   return plan && button(`${verb}…`, { id: "undo", class: "danger" }, () => confirmPlan(verb, query));
@@ -186,7 +198,7 @@ function releasing(name, { path, partition }, ids, others) {
         " To inherit it again, remove that key."));
       const left = (await read("holds")).holds.filter((one) => one.path === path && one.partition === partition);
       const stay = left.map((one) => ` Another hold stays: ${one.holder} holds ${one.keys.join(", ") || "the file"}.`);
-      return `This hold of ${name} has ended.${kept.join("")}${stay.join("")}`;
+      return succeeded(`This hold of ${name} has ended.${kept.join("")}${stay.join("")}`);
     });
   });
 }

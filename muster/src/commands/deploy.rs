@@ -13,7 +13,6 @@ mod held;
 pub mod history;
 pub mod holds;
 mod location;
-mod locks;
 mod operands;
 mod outcome;
 mod past;
@@ -31,7 +30,7 @@ mod working_tree;
 
 use api::admissions::{Admitted, NewRequest};
 use clap::Args;
-use model::no_target::{NO_TARGET, is_no_target, partition_in};
+use model::no_target::{NO_TARGET, partition_in};
 use model::request::FileEdit;
 use model::request::subject::shortened;
 use model::state::Action;
@@ -180,11 +179,6 @@ impl Options {
             "unknown-target" | "partition-not-configured" => failure.then(&format!(
                 "Choose another target with --target, or let an operator create it: muster target set {target} --partition NAME --reason TEXT"
             )),
-            // The rules name the target, which the user has not typed.
-            "not-allowed" if is_no_target(target) => {
-                let message = api::sentences::refusals::without_target(failure.message(), target);
-                failure.reworded(options::with_hints(&message))
-            }
             _ => options::named(&failure, options::OF_REQUEST),
         }
     }

@@ -74,6 +74,9 @@ impl Relay {
         let mut unconfirmed = Box::pin(crate::rollback::prepare(self, partition, project, members)).await?;
         let mut not_allowed = Box::pin(renamed::refused(self, project.at(&*self.forge, head), scope, members)).await?;
         unconfirmed.append(&mut not_allowed);
+        let mut rolled_back = Box::pin(crate::promotions::refused(self, project, members)).await?;
+        rolled_back.retain(|one| unconfirmed.iter().all(|gone| gone.operation != one.operation));
+        unconfirmed.append(&mut rolled_back);
         unconfirmed.retain(|one| refused.iter().all(|gone| gone.operation != one.operation));
         refused.extend(unconfirmed);
         for operation in leavers::grants(&self.store, members).await? {
@@ -98,6 +101,9 @@ impl Relay {
             if more.is_empty() {
                 more =
                     Box::pin(role_bindings::refused(&self.store, scope, project.at(&*self.forge, head), &base, &left, &rendered)).await?;
+            }
+            if more.is_empty() {
+                more = Box::pin(self.doubtful(scope, head, &left, (&base, &rendered))).await?;
             }
             if more.is_empty() {
                 Box::pin(renamed::add_new_names(&self.store, &left, &mut rendered.expelled)).await?;

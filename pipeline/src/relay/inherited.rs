@@ -2,7 +2,7 @@
 //!
 //! A change must not alter what a hold protects, and a rollback must bring back what its environment had.
 
-mod charts;
+mod doubts;
 mod new_holds;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -70,11 +70,7 @@ impl Relay {
             let (operation, change) = member;
             let layout = layouts.of(scope.partition.as_str());
             if change.is_rollback() {
-                let reason = match check.unrestored(member).await? {
-                    Some(reason) => Some(reason),
-                    None => Box::pin(check.broken_chart(member)).await?,
-                };
-                match reason {
+                match check.unrestored(member).await? {
                     Some(reason) => refused.push(refusal(operation, reason)),
                     // A trial has no mark yet. In a round, a rollback passes a hold only while it is one itself.
                     None if scope.batch.is_none() => {}

@@ -27,7 +27,7 @@ const CASES: [Case<'static>; 16] = [
     ("port.yaml", "image: reg:5000/k:v1\n", "image.|tag=v2", Ok(("v1", "v2"))),
     ("Dockerfile", "ARG TAG=v1\nFROM k:$TAG\n", "TAG=v2 apps/prod.env KIOSK_TAG=v2 apps/VERSION .=2.0", Ok(("v1", "v2"))),
     ("half.yaml", VALUES, "image.tag=v2 apps/missing.yaml tag=v2", Err("does not exist")),
-    ("flux.yaml", VALUES, "image.tag=v2", Ok(("v1", "v2"))),
+    ("flux.yaml", VALUES, "image.tag=v2 --anyway", Ok(("v1", "v2"))),
     ("entry.yaml", "images:\n  - name: a\n", "images[name=k].newTag=v2 --create", Ok(("a\n", "a\n  - name: k\n    newTag: v2\n"))),
     ("number.yaml", "build: 41\n", "build:=42 --was 41", Ok(("41", "42"))),
 ];

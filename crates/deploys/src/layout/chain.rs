@@ -1,10 +1,12 @@
 //! The files of one environment: which of them wins, and which are its own.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Bound;
 
 use model::decide::values::stages::{is_in, without_region};
 
-use super::Part;
+use super::{Part, folder_of};
+use crate::file_names::{chart_beside, is_chart};
 
 /// The files of a part in one environment. A later one overrides an earlier one.
 #[derive(Debug, Clone, Default)]
@@ -14,6 +16,8 @@ pub struct Chain {
     pub files: Vec<String>,
     /// The environment has the service: one of its files exists in the folder of its last file.
     pub is_present: bool,
+    /// The `Chart.yaml` whose values these files are. `None`: Muster knows none, or several.
+    pub chart: Option<String>,
     /// For each file, the region or the environment whose own file it is.
     pub(super) owners: Vec<Option<String>>,
 }
@@ -44,7 +48,52 @@ impl Chain {
 
     /// The files that can override this one.
     pub fn after(&self, path: &str) -> &[String] {
-        self.position(path).map_or(&[], |position| &self.files[position + 1..])
+        match self.position(path) {
+            Some(position) => &self.files[position + 1..],
+            None if self.reads(path) => &self.files,
+            None => &[],
+        }
+    }
+
+    /// Its chart and its files.
+    pub fn paths(&self) -> impl Iterator<Item = &String> {
+        self.chart.iter().chain(&self.files)
+    }
+
+    pub fn reads(&self, path: &str) -> bool {
+        self.paths().any(|own| own == path)
+    }
+
+    /// Where it would have a chart beside one of its files.
+    pub(crate) fn possible_charts(&self) -> BTreeSet<String> {
+        self.files.iter().map(|path| chart_beside(path)).collect()
+    }
+}
+
+/// The chart of an environment lies beside one of its files. If no environment has such a chart, it is the only one in `folders`.
+pub(super) fn find_charts(chains: &mut [Chain], folders: &BTreeSet<String>, paths: &BTreeSet<&str>) {
+    let only = |mut charts: BTreeSet<String>| if charts.len() == 1 { charts.pop_first() } else { None };
+
+    let mut is_beside_files = false;
+    for chain in chains.iter_mut() {
+        let mut beside = chain.possible_charts();
+        beside.retain(|chart| paths.contains(chart.as_str()));
+        is_beside_files |= !beside.is_empty();
+        chain.chart = only(beside);
+    }
+    if is_beside_files {
+        return;
+    }
+
+    let mut inside = Vec::<&str>::new();
+    for folder in folders {
+        let following = paths.range::<str, _>((Bound::Included(folder.as_str()), Bound::Unbounded)).copied();
+        inside.extend(following.take_while(|path| path.starts_with(folder)).filter(|path| is_chart(path)));
+    }
+    let is_subchart = |chart: &str| inside.iter().any(|outer| *outer != chart && chart.starts_with(folder_of(outer)));
+    let chart = only(inside.iter().copied().filter(|chart| !is_subchart(chart)).map(str::to_owned).collect());
+    for chain in chains {
+        chain.chart.clone_from(&chart);
     }
 }
 

@@ -66,6 +66,8 @@ impl ServiceLayout {
                 }
             }
 
+            chain::find_charts(&mut chains, &folders, paths);
+
             let Some(own) = chains.iter().rfind(|chain| chain.is_present).and_then(|chain| chain.files.last()) else { continue };
             let path = with_stars(own, &self.environments);
             parts.push(Part { service: entry.service(&names), entry: number, path, names, chains, folders });
@@ -142,5 +144,5 @@ fn chain_of(environment: &str, patterns: &[String], names: &Names, paths: &BTree
     // Another service may be the only one in this region.
     let is_in_region = names.region.is_none() || existing().any(|(text, _)| text.contains(REGION));
     let is_present = is_in_region && existing().any(|(_, path)| Some(folder_of(path)) == own_folder);
-    Chain { environment: names.with_region(environment), files, is_present, owners: Vec::new() }
+    Chain { environment: names.with_region(environment), files, is_present, chart: None, owners: Vec::new() }
 }

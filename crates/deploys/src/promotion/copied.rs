@@ -13,6 +13,7 @@ use serde_json::Value;
 use super::files::{keys_of, read, read_version};
 use super::layers::{Layered, LayeredKey};
 use super::pairs::{Pair, Version, Writing};
+use crate::app_version::as_tag;
 use crate::file::Files;
 use crate::file_names::is_chart_lock;
 use crate::leaves::{self, text_of};
@@ -34,6 +35,15 @@ pub struct Copied {
     pub(super) layers: LayeredKey,
     /// The places by which other files of the destination would override `old`.
     pub(super) later: Vec<FileEdit>,
+    /// The destination has an empty tag, and `old` is the `appVersion` of its chart.
+    pub(super) followed: Option<Followed>,
+}
+
+#[derive(Debug, Clone)]
+pub(super) struct Followed {
+    pub app_version: FileEdit,
+    /// The empty text or the `null` of the tag.
+    written: Kept,
 }
 
 #[derive(Debug, Clone)]
@@ -44,7 +54,17 @@ pub(super) struct Override {
 
 impl Copied {
     pub(super) fn new(old: Kept, new: Kept, pair: Pair) -> Self {
-        Self { pair, old, new, added: None, underway: None, follows_change: false, layers: LayeredKey::default(), later: Vec::new() }
+        Self {
+            pair,
+            old,
+            new,
+            added: None,
+            underway: None,
+            follows_change: false,
+            layers: LayeredKey::default(),
+            later: Vec::new(),
+            followed: None,
+        }
     }
 
     pub(super) fn read(pair: Pair, files: &Files<'_>) -> Result<Self, String> {
@@ -59,13 +79,26 @@ impl Copied {
 
     /// The places whose values, or whose absence, decide what the destination gets.
     pub fn deciding(&self) -> impl Iterator<Item = &FileEdit> {
-        std::iter::once(&self.pair.to).chain(&self.later)
+        self.followed.iter().map(|followed| &followed.app_version).chain([&self.pair.to]).chain(&self.later)
     }
 
     /// For the source and for the destination: the places of the key in all their files. A later one overrides an earlier one.
     pub fn places(&self) -> [&[FileEdit]; 2] {
         let [from, to] = &self.layers.places;
         [(from, &self.pair.from), (to, &self.pair.to)].map(|(all, only)| if all.is_empty() { std::slice::from_ref(only) } else { all })
+    }
+
+    /// Gives an empty tag the value of the key that it stands for.
+    fn follow_charts(&mut self, [from, to]: &[Option<FileEdit>; 2], files: &Files<'_>) -> Result<(), String> {
+        if let Some(app_version) = from {
+            self.new = as_tag(read_version(app_version, files)?);
+            self.pair.from = app_version.clone();
+        }
+        if let Some(app_version) = to {
+            let written = std::mem::replace(&mut self.old, as_tag(read_version(app_version, files)?));
+            self.followed = Some(Followed { app_version: app_version.clone(), written });
+        }
+        Ok(())
     }
 
     /// What the destination gets without this promotion.
@@ -100,7 +133,8 @@ impl Copied {
     /// An open change may land or fail, so then there is no condition. The rules of order still protect a later value.
     pub fn edit(&self) -> FileEdit {
         let FileEdit { path, edit } = self.place().clone();
-        let old = if self.added.is_some() { None } else { value_of(&self.old) };
+        let written = self.followed.as_ref().map_or(&self.old, |followed| &followed.written);
+        let old = if self.added.is_some() { None } else { value_of(written) };
         let mut new = match (&self.added, &self.new) {
             (Some(added), _) => Some(added.value.clone()),
             (None, _) if self.stays() && old.is_some() => old.clone(),
@@ -166,6 +200,9 @@ pub(super) fn with_partners(version: &Version, files: &Files<'_>) -> Result<Vec<
             // If no file has the key, each one can add it.
             let winner = if copied.old == Kept::Missing { None } else { paths.iter().position(|path| *path == copied.pair.to.path) };
             copied.later = layered.places_in(&paths[winner.unwrap_or(0)..], &copied.pair.to);
+        }
+        if let Some(tag) = copies.first_mut() {
+            tag.follow_charts(&layered.followed, files)?;
         }
     }
     copies.retain(|one| pair.is_mixed() || one.new != Kept::Missing || one.old != Kept::Missing);

@@ -1,9 +1,11 @@
 //! Compares the versions of one service in the files of two environments, and decides what to copy. A service lands whole, or not at all.
 
+mod one_sided;
 mod request;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use api::doubts::{self, Code, Doubts};
 use model::decide::values::Kept;
 use model::decide::values::order::Mark;
 use model::paths::SERVICES_FILE;
@@ -13,7 +15,7 @@ use model::request::FileEdit;
 use super::copied::{Copied, is_same_key, is_same_version, is_set, with_partners};
 use super::files::check_readable;
 use super::hidden::quoted;
-use super::pairs::{Service, Version, Writing, has_version};
+use super::pairs::{Lacking, Service, Version, Writing, has_version};
 use super::settings::{follows_others, is_setting};
 use super::trials::{self, Trial};
 use super::{Direction, Pair, State, guessed, left, names, notes, overrides, underway};
@@ -33,8 +35,10 @@ pub struct Plan {
     /// The keys that the plan has read in the destination, and does not set. See [`ValueChange`](model::request::ValueChange).
     pub expects: Vec<FileEdit>,
     pub notes: BTreeSet<String>,
-    /// Sentences, without their full stops, about what differs after the promotion.
-    pub left: BTreeSet<String>,
+    pub doubts: Doubts,
+    /// It sets only some uses of an image, as the source has them. A round would take that for a mistake.
+    pub splits_image: bool,
+    pub(super) has_version_in_both: bool,
     /// The names that differ by more than their registries.
     pub other_image: Option<String>,
     /// By path. All services of a file are tried together.
@@ -50,6 +54,15 @@ impl Plan {
         self.edits.clear();
         self.expects.clear();
         self.trials.clear();
+        self.doubts.clear();
+    }
+
+    /// For a caller who has not accepted them.
+    pub fn stop_for_doubts(&mut self) {
+        if matches!(self.state, State::Ready | State::Same) && !self.doubts.is_empty() {
+            self.state = State::Doubtful;
+            self.reason = Some(doubts::in_words(&self.doubts));
+        }
     }
 }
 
@@ -115,7 +128,9 @@ impl<'p> Planner<'p> {
             edits: Vec::new(),
             expects: Vec::new(),
             notes: service.notes.clone(),
-            left: service.left.clone(),
+            doubts: service.doubts.clone(),
+            splits_image: false,
+            has_version_in_both: false,
             other_image: None,
             trials: BTreeMap::new(),
         };
@@ -132,27 +147,32 @@ impl<'p> Planner<'p> {
                 self.readable.insert(path.clone());
             }
         }
-        for (path, environment) in &service.lacking {
+        let exists = |path: &String| self.files.contains_key(path.as_str());
+        let has_files = |sides: &[Vec<String>; 2]| service.presence.is_some() || sides.iter().flatten().all(exists);
+        let has_files_in_both = service.is_named_by_path && service.sides.iter().any(has_files);
+        for (path, Lacking { environment, has_version }) in &service.lacking {
             // The caller may not learn whether a forbidden file exists.
-            let unavailable = self.files.get(path.as_str()).and_then(|file| file.as_ref().err());
-            plan.left.insert(unavailable.cloned().unwrap_or_else(|| format!("{environment} lacks {path}")));
+            if let Some(Err(why)) = self.files.get(path.as_str()) {
+                plan.doubts.insert(Code::NotCompared.because(why));
+            } else if *has_version || !has_files_in_both {
+                plan.doubts.insert(Code::StaysBehind.because(format!("{environment} lacks {path}")));
+            }
         }
         for path in &service.possible_parts {
             if let Some(Err(why)) = self.files.get(path.as_str()) {
-                plan.left.insert(format!("the layout may give it another part, but {why}"));
+                plan.doubts.insert(Code::NotCompared.because(format!("the layout may give it another part, but {why}")));
             }
         }
         if let Some(obstacle) = &service.obstacle {
             return Err(obstacle.clone());
         }
 
-        let mut is_in_both = service.presence.is_some() && !service.sides.is_empty();
         // A version that is in both environments can use the place of one that is not, and then says all about it.
         let mut seen = Vec::new();
         let mut one_sided = Vec::new();
         for version in &service.versions {
             if !version.is_sure && is_setting(&version.pair, self.files) {
-                plan.left.extend(self.differing_setting(&version.pair));
+                plan.notes.extend(self.differing_setting(&version.pair));
                 continue;
             }
 
@@ -160,7 +180,7 @@ impl<'p> Planner<'p> {
             let presence = [copies.iter().any(|one| is_set(&one.new)), copies.iter().any(|one| one.old != Kept::Missing)];
             plan.presence = [plan.presence[0] || presence[0], plan.presence[1] || presence[1]];
             if presence == [true; 2] {
-                is_in_both = true;
+                plan.has_version_in_both = true;
                 seen.extend(copies.iter().map(|one| one.pair.clone()));
                 self.copy(version, copies, plan)?;
             } else {
@@ -173,23 +193,23 @@ impl<'p> Planner<'p> {
                 is_same_place(done, own) || done.path == own.path && edits::belong_together(&done.edit, &own.edit)
             };
             if !seen.iter().any(|pair| if is_set(&copied.new) { is_done(&pair.from, from) } else { is_done(&pair.to, to) }) {
-                plan.left.extend(self.one_sided(version, &copied)?);
+                self.name_one_sided(version, &copied, plan)?;
             }
         }
 
-        if !is_in_both {
-            let lacking = Vec::from_iter(std::mem::take(&mut plan.left)).join(", and ");
+        if !plan.has_version_in_both && !has_files_in_both {
+            let lacking = doubts::in_words(&std::mem::take(&mut plan.doubts));
             plan.state = State::Missing;
             plan.reason = Some(if lacking.is_empty() { format!("{} has no version of it", self.direction.from) } else { lacking });
             return Ok(());
         }
-        if seen.is_empty() {
-            plan.left.insert(format!("Muster knows no version that both have. {SERVICES_FILE} can name its key under versions"));
-        }
         for sides in &service.sides {
             if self.compared.insert(sides.clone()) {
-                plan.left.extend(left::unknown_versions(sides, self.files, &self.known, self.direction));
+                left::name_unknown_versions(sides, self.files, &self.known, self.direction, plan);
             }
+        }
+        if !plan.has_version_in_both && plan.doubts.is_empty() {
+            plan.notes.insert(format!("Muster knows no version that both have. {SERVICES_FILE} can name its key under versions."));
         }
         self.finish(service, plan)
     }
@@ -201,8 +221,8 @@ impl<'p> Planner<'p> {
             if !tracked.stays() {
                 let old = quoted(&tracked.old, &tracked.pair.to, self.files);
                 let new = quoted(&tracked.new, &tracked.pair.from, self.files);
-                plan.left
-                    .insert(format!("{} is {old} in {to}, and {new} in {from}. Muster copies no branch and no range", tracked.shown().key));
+                let words = format!("{} is {old} in {to}, and {new} in {from}. Muster copies no branch and no range", tracked.shown().key);
+                plan.doubts.insert(Code::StaysBehind.because(words));
             }
             return Ok(());
         }
@@ -232,6 +252,8 @@ impl<'p> Planner<'p> {
             guessed::check_digest(version, self.files, self.direction)?;
         }
 
+        plan.doubts.extend(notes::doubts(version, &copies, self.files, to));
+
         for (one, must_override) in copies.into_iter().zip(must_override) {
             if !is_set(one.replaced()) && !is_set(&one.old) && !is_set(&one.new) || must_override && one.stays() {
                 continue;
@@ -247,7 +269,7 @@ impl<'p> Planner<'p> {
                 Some(other) if is_same_version(&other.new, &one.new) => {}
                 Some(_) => return Err(format!("{from} has several values for {}", one.shown().file_and_key())),
                 None => {
-                    plan.notes.extend(notes::of(&one, self.files, to));
+                    plan.notes.extend(notes::of(&one, to));
                     plan.values.push(one);
                 }
             }
@@ -270,40 +292,9 @@ impl<'p> Planner<'p> {
         }
 
         one.follows_change = other_value(one.place(), one).is_some();
-        one.underway = in_later_file.or_else(|| other_value(&one.pair.to, one));
+        let in_chart = || other_value(&one.followed.as_ref()?.app_version, one);
+        one.underway = in_later_file.or_else(|| other_value(&one.pair.to, one)).or_else(in_chart);
         must_override
-    }
-
-    /// What to say about a version that only one environment has. An error stops the whole service.
-    fn one_sided(&self, version: &Version, copied: &Copied) -> Result<Option<String>, String> {
-        let Direction { from, to } = self.direction;
-        let place = copied.shown().file_and_key();
-        if !is_set(&copied.new) {
-            let mut underway = copied.deciding().filter_map(|place| underway::other_value(place, copied, self.open, self.files));
-            let gets = underway.find(is_set).unwrap_or_else(|| copied.old.clone());
-            let old = quoted(&gets, &copied.pair.to, self.files);
-            return Ok(is_set(&gets).then(|| format!("{place} is {old} in {to}, and {from} has no such value")));
-        }
-
-        let has_file = self.files.contains_key(copied.pair.to.path.as_str());
-        match &version.writing {
-            Writing::ProbablyInherited { path, value, layout } if has_file && !is_same_version(value, &copied.new) => Err(format!(
-                "{to} lacks {place}, and probably inherits {} from {path}. To let Muster add an override, declare that in {SERVICES_FILE}:\n{layout}",
-                quoted(value, &FileEdit { path: path.clone(), edit: copied.pair.to.edit.clone() }, self.files)
-            )),
-            Writing::ProbablyInherited { path, .. } if has_file => {
-                Ok(Some(format!("{to} lacks {place}, and probably inherits the same from {path}")))
-            }
-            Writing::ProbablyInherited { .. } | Writing::InPlace | Writing::Layered(_) => Ok(Some(format!("{to} lacks {place}"))),
-        }
-    }
-
-    fn differing_setting(&self, pair: &Pair) -> Option<String> {
-        let setting = Copied::read(pair.clone(), self.files).ok()?;
-        let differs = is_set(&setting.old) && !setting.stays();
-        differs.then(|| {
-            format!("{} is a setting, and no version of an image or a chart. It stays in {}", setting.shown().key, self.direction.to)
-        })
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use api::doubts::Code;
 use model::decide::values::Kept;
 use model::decide::values::stages::{is_in, without_region};
 use model::request::FileEdit;
@@ -9,7 +10,8 @@ use model::request::FileEdit;
 use super::Direction;
 use super::layers::{Layered, LayeredKey};
 use super::left::unreached;
-use super::pairs::{Pair, Service, Version, Writing, place_of, version_in};
+use super::pairs::{Lacking, Pair, Service, Version, Writing, place_of, version_in};
+use crate::app_version::is_empty;
 use crate::differences::sources_for;
 use crate::layout::{Chain, Part};
 use crate::outline;
@@ -27,7 +29,7 @@ struct Pairing<'p> {
 }
 
 fn version_of<'t>(table: &'t Table, cell: &Cell) -> Option<&'t outline::Version> {
-    let key = table.key(cell);
+    let key = table.written_key(cell);
     table.known.outlines.get(&key.path)?.any_at(key.place.as_ref()?)
 }
 
@@ -76,9 +78,14 @@ impl Pairing<'_> {
         let exists = |path: &String| self.table.known.outlines.contains_key(path) || self.slots.contains_key(path.as_str());
         let has_own_file = |chain: &&Chain| chain.files.iter().any(|path| exists(path) && chain.is_own(path, to));
         let (destinations, inheriting): (Vec<&Chain>, Vec<&Chain>) = chains_in(to).into_iter().partition(has_own_file);
+        let has_version = !lines.is_empty();
+        let lacking_in = |environment: &str| Lacking { environment: environment.to_owned(), has_version };
         if !destinations.is_empty() {
-            service.lacking.extend(inheriting.iter().filter_map(|chain| Some((chain.files.last()?.clone(), chain.environment.clone()))));
+            service
+                .lacking
+                .extend(inheriting.iter().filter_map(|chain| Some((chain.files.last()?.clone(), lacking_in(&chain.environment)))));
         }
+        service.is_named_by_path |= part.service().is_some();
 
         let presence = service.presence.get_or_insert([false; 2]);
         presence[0] |= !sources.is_empty();
@@ -86,9 +93,10 @@ impl Pairing<'_> {
         if sources.is_empty() != destinations.is_empty() {
             let lacking = if sources.is_empty() { from } else { to };
             let files = part.chains.iter().find(|chain| is_in(&chain.environment, lacking)).map_or(&[][..], |chain| &chain.files);
-            match files.last() {
-                Some(own) => drop(service.lacking.insert(own.clone(), lacking.to_owned())),
-                None => drop(service.left.insert(format!("{lacking} has no file of the form {}", part.path))),
+            if let Some(own) = files.last() {
+                service.lacking.insert(own.clone(), lacking_in(lacking));
+            } else if has_version {
+                service.doubts.insert(Code::StaysBehind.because(format!("{lacking} has no file of the form {}", part.path)));
             }
             service.other_files.extend(files.iter().cloned());
         }
@@ -120,6 +128,9 @@ impl Pairing<'_> {
         let is_of = |cell: &Cell, chain: &Chain| cell.environment.as_ref() == Some(&chain.environment);
         let from: Vec<&Cell> = line.cells.iter().filter(|cell| sources.iter().any(|source| is_of(cell, source))).collect();
         let to: Vec<&Cell> = line.cells.iter().filter(|cell| is_of(cell, destination)).collect();
+        for cell in from.iter().chain(&to).filter(|cell| is_empty(&table.written_key(cell).value)) {
+            service.other_files.extend(cell.chain.chart.clone().map_or_else(|| cell.chain.possible_charts(), |chart| [chart].into()));
+        }
 
         let values: BTreeSet<String> = from.iter().filter_map(|cell| version_in(table.key(cell))).collect();
         if values.len() > 1 {
@@ -130,7 +141,7 @@ impl Pairing<'_> {
         }
         if let Some(new) = values.first() {
             let is_other_region = |name: &str| without_region(name) == without_region(self.direction.to);
-            service.left.extend(unreached(table, line, new, self.direction, is_other_region));
+            service.notes.extend(unreached(table, line, new, self.direction, is_other_region));
         }
 
         // The line of the tag takes along a digest that only one side has.
@@ -139,30 +150,49 @@ impl Pairing<'_> {
             return;
         }
 
-        let source = from.first().and_then(|cell| place_of(table.key(cell)));
+        let source = from.first().and_then(|cell| place_of(table.written_key(cell)));
         let sides = [sources[0].files.clone(), destination.files.clone()];
         let is_sure = line.is_version;
 
         if to.is_empty() && !values.is_empty() {
-            match source.clone().zip(source.as_ref().and_then(|source| self.in_own_file(&destination.files, source))) {
+            let written = if from[0].empty_tag.is_none() { source.clone() } else { None };
+            match written.and_then(|source| Some((source.clone(), self.in_own_file(&destination.files, &source)?))) {
                 Some((from, to)) => {
                     service.versions.push(Version { pair: Pair { from, to }, is_sure, sides: sides.clone(), writing: Writing::InPlace });
                 }
                 None => {
-                    service.left.insert(format!("{} lacks {}", destination.environment, line.row.key));
+                    service.doubts.insert(Code::StaysBehind.because(format!("{} lacks {}", destination.environment, line.row.key)));
                 }
             }
         }
 
         for cell in to {
-            let Some(to) = place_of(table.key(cell)) else { continue };
+            if let Some(pair) = from.first().and_then(|source| self.own_app_version(source, cell)) {
+                service.versions.push(Version { pair, is_sure, sides: sides.clone(), writing: Writing::InPlace });
+                continue;
+            }
+            let Some(to) = place_of(table.written_key(cell)) else { continue };
             let writing = Writing::Layered(Box::new(self.layered(line, from.first().copied(), cell, sources)));
             let Some(from) = source.clone().or_else(|| self.in_own_file(&sources[0].files, &to)) else {
-                service.left.insert(format!("{} lacks {}", self.direction.from, line.row.key));
+                service.doubts.insert(Code::StaysBehind.because(format!("{} lacks {}", self.direction.from, line.row.key)));
                 continue;
             };
             service.versions.push(Version { pair: Pair { from, to }, is_sure, sides: sides.clone(), writing });
         }
+    }
+
+    /// If each environment follows a chart of its own, a promotion copies `appVersion`, and the tags stay empty.
+    fn own_app_version(&self, source: &Cell, cell: &Cell) -> Option<Pair> {
+        let (from, to) = source.followed_key().zip(cell.followed_key())?;
+        let gets_same = |(line, follower): &(&Line, &Cell)| {
+            let has_same_source = |other: &Cell| other.environment == source.environment && other.followed_key() == Some(from);
+            is_in(&follower.chain.environment, self.direction.to) && line.cells.iter().any(has_same_source)
+        };
+        if from == to || !self.cells.get(&to)?.iter().all(gets_same) {
+            return None;
+        }
+        let keys = &self.table.known.keys;
+        Some(Pair { from: place_of(&keys[from])?, to: place_of(&keys[to])? })
     }
 
     /// Whether the line of this key is a version that the source and the destination have.
@@ -196,9 +226,10 @@ impl Pairing<'_> {
             LayeredKey::of(table, [source.and_then(layers_of), layers_of(cell)], self.followers(line, cell, layers_of))
         };
         let chain = &cell.chain;
-        let is_inherited = !chain.is_own(&table.key(cell).path, self.direction.to);
+        let is_inherited = !chain.is_own(&table.written_key(cell).path, self.direction.to);
         Layered {
-            value: key(|cell| Some(&cell.value)),
+            value: key(|cell| Some(&cell.value)).with_charts(table, [source, Some(cell)]),
+            followed: [source, Some(cell)].map(|side| place_of(&table.known.keys[side?.followed_key()?])),
             partner: key(|cell| cell.partner.as_ref()),
             own_files: chain.files.iter().filter(|path| chain.is_own(path, self.direction.to)).cloned().collect(),
             object: version_of(table, cell).and_then(|version| version.object.clone()),
@@ -209,7 +240,8 @@ impl Pairing<'_> {
 
     fn followers(&self, own: &Line, cell: &Cell, layers_of: fn(&Cell) -> Option<&Layers>) -> Vec<(String, Vec<String>)> {
         let mut followers = BTreeMap::<String, Vec<String>>::new();
-        for (line, other) in cell.value.keys.iter().filter_map(|key| self.cells.get(key)).flatten() {
+        let in_files = cell.value.keys.iter().filter(|key| Some(**key) != cell.app_version);
+        for (line, other) in in_files.filter_map(|key| self.cells.get(key)).flatten() {
             let Chain { environment, files, .. } = &*other.chain;
             let name = if line.service != own.service {
                 format!("{} in {environment}", line.service)
@@ -219,7 +251,8 @@ impl Pairing<'_> {
                 environment.clone()
             };
 
-            let winner = layers_of(other).map(|layers| &self.table.known.keys[layers.winner]).filter(|key| key.value != Kept::Missing);
+            let written = |layers: &Layers| if Some(layers.winner) == other.app_version { other.written_key() } else { layers.winner };
+            let winner = layers_of(other).map(|layers| &self.table.known.keys[written(layers)]).filter(|key| key.value != Kept::Missing);
             let first = winner.and_then(|key| other.chain.position(&key.path)).unwrap_or(0);
             followers.insert(name, files[first..].to_vec());
         }

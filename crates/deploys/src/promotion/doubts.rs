@@ -14,6 +14,7 @@ use model::state::ApplyStatus;
 
 use super::copied::{is_same_key, is_same_version, is_set};
 use super::{Copied, Direction};
+use crate::app_version::{self, is_empty};
 use crate::versions::{is_step_down, whole_value};
 
 /// The changes of one file. It finds those of one key at once, because a file can have the keys of all services.
@@ -38,10 +39,6 @@ impl History {
             self.by_steps.get(&edits::place(whole_value(&place.at))).into_iter().flatten().map(|position| &self.changes[*position]);
         changes.filter(|change| change.place.as_ref().is_some_and(|other| is_same_key(other, place))).collect()
     }
-}
-
-fn changes_of<'h>(place: &Edit, history: &'h [Landed]) -> Vec<&'h Landed> {
-    history.iter().filter(|change| change.place.as_ref().is_some_and(|other| is_same_key(other, place))).collect()
 }
 
 /// The changes that have reached an environment. `layers` has each place of the key with the history of its file, the earliest file first.
@@ -70,7 +67,8 @@ fn as_received(change: &Landed, until: Option<Moment>, later: &[Vec<&Landed>]) -
     let is_overridden = |time: Moment| {
         later.iter().any(|changes| {
             let newest = changes.iter().find(|other| other.merged_at <= time || other.merge_sha == change.merge_sha);
-            newest.is_some_and(|other| other.path != change.path && other.new != Kept::Missing)
+            let follows = |other: &Landed| is_empty(&other.new) && app_version::is_at(&change.path, &change.key);
+            newest.is_some_and(|other| other.path != change.path && other.new != Kept::Missing && !follows(other))
         })
     };
     if !is_overridden(change.merged_at) {
@@ -130,29 +128,30 @@ pub fn rolled_back(copied: &Copied, history: &[Landed], Direction { to, .. }: Di
 
 /// Says so if the destination has gone past the version, to one that the source never had.
 ///
-/// `destination` is the history of the file that has its present value.
+/// Both histories have the changes that the environment has [`received`].
 pub fn hotfix(copied: &Copied, source: &[Landed], destination: &[Landed], Direction { from, to }: Direction<'_>) -> Option<String> {
     let version = new_version(copied)?;
     let present = copied.replaced();
     let is_present = |kept: &Kept| is_same_version(kept, present);
-    let in_source = changes_of(&copied.pair.from.edit, source);
-    let was_in_source = in_source.iter().any(|change| is_present(&change.old) || is_present(&change.new));
+    let was_in_source = source.iter().any(|change| is_present(&change.old) || is_present(&change.new));
     if !is_set(present) || was_in_source {
         return None;
     }
 
-    let changes = changes_of(&copied.pair.to.edit, destination);
-    let has_left_it = has_version(&copied.old, copied) || changes.iter().any(|change| has_version(&change.old, copied));
-    let got_present = changes.iter().find(|change| is_present(&change.new) && !change.changes_nothing());
+    let has_left_it = has_version(&copied.old, copied) || destination.iter().any(|change| has_version(&change.old, copied));
+    let arrival = destination.iter().position(|change| is_present(&change.new) && !change.changes_nothing());
+    let has_returned = arrival.is_some_and(|at| destination[at + 1..].iter().any(|earlier| is_present(&earlier.old)));
     let present = present.in_words()?;
 
     // A value that a shared file has always had may be a placeholder, which can be any number.
-    let may_be_placeholder = copied.added.is_some() && copied.underway.is_none() && got_present.is_none();
+    let is_inherited = copied.added.is_some() || copied.followed.is_some();
+    let may_be_placeholder = is_inherited && copied.underway.is_none() && arrival.is_none();
     let is_higher = !may_be_placeholder && is_step_down(&present, &version);
-    // Hashes have no order. But a build that the source had before the hotfix cannot contain it.
-    let got_version = in_source.iter().find(|change| has_version(&change.new, copied));
-    let is_later = !is_step_down(&version, &present)
-        && got_present.is_some_and(|hotfix| got_version.is_none_or(|build| build.merged_at < hotfix.merged_at));
+
+    // A build that the source had before the hotfix cannot contain it, whatever its number is. A return to a lower version is no hotfix.
+    let is_rollback = has_returned && is_step_down(&version, &present);
+    let got_version = source.iter().find(|change| has_version(&change.new, copied));
+    let is_later = !is_rollback && arrival.is_some_and(|at| got_version.is_none_or(|build| build.merged_at < destination[at].merged_at));
 
     if !(has_left_it || is_higher || is_later) {
         return None;

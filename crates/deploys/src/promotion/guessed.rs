@@ -1,9 +1,10 @@
 //! Pairs the versions in files that the team has not declared. Two keys pair if their paths differ only in the environment.
 //!
-//! What the environments inherit is a guess here. So it gives warnings, and no edit.
+//! What the environments inherit is a guess here. So it gives notes and refusals, and no edit.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use api::doubts::Code;
 use edits::images::KeyKind;
 use edits::{Edit, Step};
 use model::decide::values::Kept;
@@ -72,7 +73,9 @@ impl<'g> Guess<'g> {
 
         for (whole, lines) in groups {
             let has_one_name = lines.iter().all(|line| line.service == lines[0].service);
+            let is_named_by_path = lines.iter().any(|line| name_of_file(&line.row.path).as_ref() == Some(&whole));
             let service = services.entry(if has_one_name { lines[0].service.clone() } else { whole }).or_default();
+            service.is_named_by_path |= is_named_by_path;
             for line in lines {
                 self.add_version(line, service);
             }
@@ -140,8 +143,8 @@ impl<'g> Guess<'g> {
 
         if let Some(new) = self.key_in(line, from).and_then(version_in) {
             let is_same_stage = |name: &str| stage(name).is_some() && stage(name) == stage(to);
-            service.left.extend(unreached(self.table, line, &new, self.direction, is_same_stage));
-            service.left.extend(self.other_regions(line, &new));
+            service.notes.extend(unreached(self.table, line, &new, self.direction, is_same_stage));
+            service.doubts.extend(self.other_regions(line, &new).into_iter().map(|words| Code::StaysBehind.because(words)));
         }
 
         service.versions.push(Version {

@@ -1,5 +1,6 @@
 //! What a promotion takes from the table about the files of a declared version.
 
+use edits::images::KeyKind;
 use edits::{Edit, Step};
 use model::decide::values::Kept;
 use model::request::FileEdit;
@@ -9,7 +10,7 @@ use super::pairs::place_of;
 use crate::file_names::is_kustomization;
 use crate::leaves::{item, keys_of, place_at};
 use crate::outline::{is_set_by_kustomize, kustomize_image};
-use crate::table::{Layers, Table};
+use crate::table::{Cell, Layers, Table};
 use crate::versions::whole_value;
 
 #[derive(Debug)]
@@ -23,6 +24,8 @@ pub(super) struct Layered {
     pub image: Option<String>,
     /// No other container with this image needs another version.
     pub may_set_image: bool,
+    /// For the source and for the destination: the key `appVersion`, if its empty tag stands for that.
+    pub followed: [Option<FileEdit>; 2],
 }
 
 /// One key in all files of the source and of the destination.
@@ -53,6 +56,17 @@ impl LayeredKey {
             covers_value: sides[1].is_some_and(covers_value),
             followers,
         }
+    }
+
+    /// An environment with a tag may have followed the `appVersion` of its chart before. So that key is its earliest place.
+    pub fn with_charts(mut self, table: &Table, cells: [Option<&Cell>; 2]) -> Self {
+        for (places, cell) in self.places.iter_mut().zip(cells) {
+            let Some(cell) = cell.filter(|cell| KeyKind::of(&table.key(cell).name) == KeyKind::Tag) else { continue };
+            if let Some(place) = cell.app_version.and_then(|key| place_of(&table.known.keys[key])) {
+                places.insert(0, place);
+            }
+        }
+        self
     }
 }
 

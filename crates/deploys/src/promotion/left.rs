@@ -2,14 +2,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use api::doubts::Code;
 use edits::images::{ImageRef, KeyKind};
 use model::decide::values::stages::is_in;
+use model::paths::SERVICES_FILE;
 use model::secrets::NOT_SHOWN;
 
-use super::Direction;
 use super::pairs::version_in;
+use super::{Direction, Plan};
 use crate::deployed::is_version_of_api;
 use crate::file::Files;
+use crate::file_names::is_chart;
 use crate::layout::{last_with, with_stars};
 use crate::leaves::{self, Leaf, text_of};
 use crate::outline::Secrets;
@@ -19,7 +22,7 @@ use crate::versions::release_numbers;
 /// Sentences for one pair of environments and files.
 const NAMED_MAX: usize = 20;
 
-/// A sentence for each other region of the destination that has another version than `new`.
+/// A note for each region that the caller has not named, and that has another version than `new`.
 pub(super) fn unreached(table: &Table, line: &Line, new: &str, direction: Direction<'_>, is_region: impl Fn(&str) -> bool) -> Vec<String> {
     let mut sentences = Vec::new();
     for cell in &line.cells {
@@ -29,26 +32,29 @@ pub(super) fn unreached(table: &Table, line: &Line, new: &str, direction: Direct
             && !is_in(environment, direction.from)
             && let Some(old) = version_in(table.key(cell)).filter(|old| old != new)
         {
-            sentences.push(format!("{} is {old} in {environment}, and this promotion does not reach it", line.row.key));
+            sentences.push(format!("{} is {old} in {environment}, and this promotion does not reach it.", line.row.key));
         }
     }
     sentences
 }
 
-/// A sentence for each key whose values look like different versions, and that the table does not have as a version.
+/// Names each key whose values look like different versions, and that the table does not have as a version.
 ///
+/// An image or a release is a doubt. Other numbers are probably settings, unless the service has no other version.
 /// `known` has the file and the slot of each version of the table.
-pub(super) fn unknown_versions(
+pub(super) fn name_unknown_versions(
     sides: &[Vec<String>; 2],
     files: &Files<'_>,
     known: &BTreeSet<(&str, String)>,
     direction: Direction<'_>,
-) -> Vec<String> {
+    plan: &mut Plan,
+) {
     let Direction { from, to } = direction;
     let source = versions_in(&sides[0], files, known, from);
     let destination = versions_in(&sides[1], files, known, to);
 
-    let mut sentences = Vec::new();
+    let mut doubts = Vec::new();
+    let mut notes = Vec::new();
     for slot in source.keys().chain(destination.keys()).collect::<BTreeSet<_>>() {
         let [new, old] = [&source, &destination].map(|side| side.get(slot));
         let Some(Candidate { path, key, .. }) = old.or(new) else { continue };
@@ -62,15 +68,24 @@ pub(super) fn unknown_versions(
         let words = |side: &Candidate<'_>| {
             if side.may_quote { Vec::from_iter(side.versions.iter().cloned()).join(", ") } else { NOT_SHOWN.to_owned() }
         };
+        let is_doubt = !is_chart(path) && (!plan.has_version_in_both || new.into_iter().chain(old).any(Candidate::is_release));
         let [new, old] = [new, old].map(|side| side.map_or_else(|| "not set".to_owned(), words));
-        sentences.push(format!("{path} {key} is {old} in {to}, and {new} in {from}. Muster does not know it as a version"));
+        let sentence = format!("{path} {key} is {old} in {to}, and {new} in {from}. Muster does not know it as a version");
+        if is_doubt {
+            doubts.push(format!("{sentence}; {SERVICES_FILE} can name it under versions"));
+        } else {
+            notes.push(sentence);
+        }
     }
-    if sentences.len() > NAMED_MAX {
-        let more = sentences.len() - NAMED_MAX;
-        sentences.truncate(NAMED_MAX);
-        sentences.push(format!("{more} more values of {} look like other versions", sides[1].join(", ")));
+
+    for sentences in [&mut doubts, &mut notes] {
+        if sentences.len() > NAMED_MAX {
+            let more = sentences.split_off(NAMED_MAX).len();
+            sentences.push(format!("{more} more values of {} look like other versions", sides[1].join(", ")));
+        }
     }
-    sentences
+    plan.doubts.extend(doubts.into_iter().map(|sentence| Code::NotCompared.because(sentence)));
+    plan.notes.extend(notes.into_iter().map(|sentence| format!("{sentence}.")));
 }
 
 /// The values of one key that look like versions.
@@ -81,6 +96,13 @@ struct Candidate<'c> {
     /// The promotion handles each of them.
     is_known: bool,
     may_quote: bool,
+}
+
+impl Candidate<'_> {
+    fn is_release(&self) -> bool {
+        matches!(KeyKind::of(&self.key), KeyKind::Image | KeyKind::Tag | KeyKind::Digest)
+            || self.versions.iter().any(|version| !release_numbers(version).is_empty())
+    }
 }
 
 /// By their keys, which have `*` for the environment. A later file overrides an earlier one.

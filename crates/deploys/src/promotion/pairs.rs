@@ -2,13 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use api::doubts::Doubts;
 use edits::images::KeyKind;
 use edits::{Action, Edit, Step};
 use model::decide::values::Kept;
 use model::request::FileEdit;
 
 use super::layers::Layered;
-use super::{Direction, declared, guessed, uncompared};
+use super::{Direction, declared, guessed, objects, uncompared};
 use crate::file_names::lock_of;
 use crate::layout::Part;
 use crate::services::{self, UnclearName};
@@ -36,8 +37,10 @@ pub struct Service {
     pub(super) sides: BTreeSet<[Vec<String>; 2]>,
     /// Files that the environments probably inherit, or that they lack as far as Muster knows.
     pub(super) other_files: BTreeSet<String>,
-    /// The own files that Muster has not found, each with its environment.
-    pub(super) lacking: BTreeMap<String, String>,
+    /// The own files that Muster has not found.
+    pub(super) lacking: BTreeMap<String, Lacking>,
+    /// Its paths name it, so an environment with its file has it. Otherwise only a key shows that.
+    pub(super) is_named_by_path: bool,
     /// The files that other entries of the layout would give to it.
     pub(super) possible_parts: BTreeSet<String>,
     /// The positions of the entries whose files both environments have.
@@ -46,9 +49,16 @@ pub struct Service {
     pub(super) presence: Option<[bool; 2]>,
     /// Why Muster cannot tell what to copy.
     pub(super) obstacle: Option<String>,
-    /// Sentences about what the promotion does not reach.
-    pub(super) left: BTreeSet<String>,
+    pub(super) doubts: Doubts,
     pub(super) notes: BTreeSet<String>,
+}
+
+/// A part that one environment does not have.
+#[derive(Debug)]
+pub(super) struct Lacking {
+    pub environment: String,
+    /// Without a version, nothing stays behind.
+    pub has_version: bool,
 }
 
 /// One version in the source and in one region of the destination.
@@ -162,6 +172,7 @@ pub fn select(table: &Table, selection: Selection<'_>, direction: Direction<'_>)
     let mut services = declared::services(table, &lines, &names, direction);
     guess.add_services(&names, &mut services);
     uncompared::name_files(table, direction, &mut services);
+    objects::name_twins(table, direction, &mut services);
     Ok(services)
 }
 

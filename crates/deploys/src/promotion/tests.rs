@@ -79,7 +79,8 @@ fn plans_for(audience: Audience, texts: &[(&str, &str)], of_jobs: &[&str]) -> Ve
 
 fn in_words((name, plan): &(String, Plan)) -> String {
     let values = plan.values.iter().map(Copied::shown).map(|value| format!("{} {}", value.key, value.arrow()));
-    let sentences = plan.reason.iter().chain(&plan.other_image).chain(&plan.notes).chain(&plan.left).cloned();
+    let doubts = plan.doubts.iter().map(|doubt| format!("{}: {}", json!(doubt.code).as_str().unwrap(), doubt.message));
+    let sentences = plan.reason.iter().chain(&plan.other_image).chain(&plan.notes).cloned().chain(doubts);
     format!("{name} {:?}: {}", plan.state, values.chain(sentences).collect::<Vec<_>>().join("; "))
 }
 
@@ -99,7 +100,7 @@ fn a_plan_for_a_wide_audience_has_only_harmless_values() {
 
 #[test]
 fn a_promotion_copies_versions_and_nothing_else() {
-    let cases: [(&str, &str, &[&str], &str); 23] = [
+    let cases: [(&str, &str, &[&str], &str); 24] = [
         ("image: {tag: v2}\nreplicas: 1", "image: {tag: v1}\nreplicas: 9", &["replicas"], "Ready: image.tag v1 → v2"),
         ("image: {tag: 1.10}", "image: {tag: 1.1}", &[], "Ready: image.tag 1.1 → 1.10"),
         ("image: {tag: 1.10}", "image: {tag: '1.10'}", &[], "Same: "),
@@ -142,32 +143,33 @@ fn a_promotion_copies_versions_and_nothing_else() {
             "chart: {version: 2.0.0}",
             "chart: {version: 1.x}",
             &[],
-            "Same: chart.version is 1.x in prod, and 2.0.0 in staging. Muster copies no branch and no range",
+            "Same: stays_behind: chart.version is 1.x in prod, and 2.0.0 in staging. Muster copies no branch and no range",
         ),
         (
             "spec: {source: {targetRevision: 2.0.0}}",
             "spec: {source: {targetRevision: main}}",
             &[],
-            "Same: spec.source.targetRevision is main in prod, and 2.0.0 in staging. Muster copies no branch and no range",
+            "Same: stays_behind: spec.source.targetRevision is main in prod, and 2.0.0 in staging. Muster copies no branch and no range",
         ),
         (
             "imageTag: v1\nplugin: a-2.0.0.zip\nhost: 10.0.0.2\napi: https://s.org/1.0.0\npassword: 2.0.0-Xy7!kq",
             "imageTag: v1\nplugin: a-1.0.0.zip\nhost: 10.0.0.1\napi: https://p.org/1.0.0\npassword: 1.0.0-Xy7!kq",
             &[],
-            "Same: envs/prod/cart/values.yaml plugin is 1.0.0 in prod, and 2.0.0 in staging. Muster does not know it as a version",
+            "Same: not_compared: envs/prod/cart/values.yaml plugin is 1.0.0 in prod, and 2.0.0 in staging. Muster does not know it as a \
+             version; muster-services.yaml can name it under versions",
         ),
         (
             "imageTag: v2",
             "imageTag: v1\nworker: {imageTag: v0}",
             &[],
-            "Ready: imageTag v1 → v2; envs/prod/cart/values.yaml worker.imageTag is v0 in prod, and staging has no such value",
+            "Ready: imageTag v1 → v2; stays_behind: envs/prod/cart/values.yaml worker.imageTag is v0 in prod, and staging has no such value",
         ),
-        ("imageTag: 1.9.0", "imageTag: 1.10.0", &[], "Ready: imageTag 1.10.0 → 1.9.0; Warning: 1.9.0 is lower than 1.10.0."),
+        ("imageTag: 1.9.0", "imageTag: 1.10.0", &[], "Ready: imageTag 1.10.0 → 1.9.0; 1.9.0 is lower than 1.10.0."),
         (
             "imageTag: latest",
             "imageTag: v1",
             &[],
-            "Ready: imageTag v1 → latest; Warning: the tag latest names no fixed image, so prod may run one that nobody has tested.",
+            "Ready: imageTag v1 → latest; moving_tag: the tag latest names no fixed image, so prod may run one that nobody has tested",
         ),
         (
             "image: a/cart-staging:v2",
@@ -176,7 +178,14 @@ fn a_promotion_copies_versions_and_nothing_else() {
             "Ready: image.|tag v1 → v2; image.|name is a/cart-staging in staging, and a/cart in prod. That name stays.",
         ),
         ("tag: v2", "tag: v1", &["tag"], "Ready: tag v1 → v2"),
-        ("image: {tag: v2}", "replicas: 1", &[], "Missing: prod lacks envs/prod/cart/values.yaml image.tag"),
+        ("image: {tag: v2}", "replicas: 1", &[], "Same: stays_behind: prod lacks envs/prod/cart/values.yaml image.tag"),
+        (
+            "imageTag: v2\npostgres: {version: 16}",
+            "imageTag: v1\npostgres: {version: 14}",
+            &[],
+            "Ready: imageTag v1 → v2; envs/prod/cart/values.yaml postgres.version is 14 in prod, and 16 in staging. Muster does not know it \
+             as a version.",
+        ),
         ("image: {tag: v2}", "image: {tag: $TAG}", &[], "Refused: envs/prod/cart/values.yaml image.tag is no version, but $TAG"),
     ];
     for (source, destination, of_jobs, expected) in cases {
@@ -260,7 +269,9 @@ fn a_hotfix_is_a_later_version_that_the_source_never_had() {
     assert!(is_hotfix(["a1b2c3d", "f9e8d7c"], &[], &[["0a0a0a0", "f9e8d7c"]]));
     assert!(!is_hotfix(["a1b2c3d", "f9e8d7c"], &[["0a0a0a0", "a1b2c3d"]], &[["0a0a0a0", "f9e8d7c"]]));
     assert!(!is_hotfix(["a1b2c3d", "f9e8d7c"], &[], &[]));
-    assert!(!is_hotfix(["1.5.0", "1.4.1"], &[], &[["1.4.0", "1.4.1"]]));
+    assert!(is_hotfix(["1.5.0", "1.4.1"], &[], &[["1.4.0", "1.4.1"]]));
+    assert!(!is_hotfix(["1.5.0", "1.4.1"], &[["1.4.0", "1.5.0"]], &[["1.4.0", "1.4.1"]]));
+    assert!(!is_hotfix(["1.5.0", "1.3.0"], &[], &[["1.4.0", "1.3.0"], ["1.3.0", "1.4.0"]]));
     assert!(!is_hotfix(["1.4.0", "1.4.1"], &[["1.4.1", "1.4.0"]], &[["1.4.0", "1.4.1"]]));
 }
 

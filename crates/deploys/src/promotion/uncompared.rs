@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use api::doubts::Code;
 use model::decide::values::stages::{is_in, without_region};
 use model::paths::SERVICES_FILE;
 
@@ -30,14 +31,16 @@ pub(super) fn name_files(table: &Table, Direction { from, to }: Direction<'_>, s
         if is_paired && concerns(&environment, to) {
             service.notes.insert(format!("{SERVICES_FILE} does not name {path}, so Muster has paired it by its path. Declare it there."));
         } else if !is_paired && [from, to].iter().any(|named| concerns(&environment, named)) {
-            service.left.insert(format!("{path} has a version that Muster has not compared. Declare that file in {SERVICES_FILE}"));
+            let words = format!("{path} has a version that Muster has not compared; declare that file in {SERVICES_FILE}");
+            service.doubts.insert(Code::NotCompared.because(words));
         }
     }
 
     for reader in table.hidden_readers() {
         let Some(service) = services.get_mut(&reader.service) else { continue };
         for named in [from, to].into_iter().filter(|named| concerns(&reader.environment, named)) {
-            service.left.insert(format!("you may not read all its files in {named}, so Muster has not compared them all"));
+            let words = format!("you may not read all its files in {named}, so Muster has not compared them all");
+            service.doubts.insert(Code::NotCompared.because(words));
         }
 
         // Each region of the destination might get the versions of a wrong region.

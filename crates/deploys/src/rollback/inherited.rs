@@ -2,18 +2,22 @@
 //!
 //! The history has no exact order between two files. So this proposes the values, and the round compares them with Git.
 
+mod gaps;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use edits::images::{ImageRef, KeyKind};
 use edits::{Action, Edit};
 use model::decide::values::Kept;
 use model::decide::values::changed::{ChangedValue, Landed};
+use model::decide::values::gap::When;
 use model::request::ChangedPlace;
 use model::request::{FileEdit, WrittenIn};
 use serde_json::Value;
 
 use super::Step;
 use super::stack::Point;
+use crate::app_version::{self, is_empty};
 use crate::leaves::text_of;
 use crate::outline::kustomize_image;
 use crate::table::{Cell, Key, Layers, Table};
@@ -52,6 +56,8 @@ struct Inherited<'i> {
 struct Below<'b> {
     place: Edit,
     keys: Vec<&'b Key>,
+    /// The key that an empty tag among them stands for.
+    app_version: Option<&'b Key>,
 }
 
 impl Inheritance {
@@ -63,18 +69,20 @@ impl Inheritance {
             let position = |key: &usize| cell.chain.position(&keys[*key].path);
             let last = cell.value.keys.iter().filter(|key| paths.contains(keys[**key].path.as_str())).filter_map(position).max();
             let all = cell.value.keys.iter().chain(cell.partner.iter().flat_map(|partner| &partner.keys));
-            if all.clone().any(|key| position(key) < last) {
+            let app_version = last.and(cell.app_version);
+            if app_version.is_some() || all.clone().any(|key| position(key) < last) {
+                layered.extend(app_version.map(|key| (keys[key].path.as_str(), keys[key].name.as_str())));
                 layered.extend(all.filter(|key| position(key) <= last).map(|key| (keys[*key].path.as_str(), keys[*key].name.as_str())));
             }
         }
         layered
     }
 
-    /// Gives a change that has added a key the inherited value as its old one, if a rollback has written that value, or `to` names it.
-    /// So the next rollback goes further back, as it does for an own value.
+    /// Gives a change that has added a key, or filled an empty tag, the inherited value as its old one, if a rollback has
+    /// written that value, or `to` names it. So the next rollback goes further back, as it does for an own value.
     pub fn name_inherited(&self, changes: &mut [Landed], to: Option<&str>) {
-        for change in changes.iter_mut().filter(|change| change.old == Kept::Missing) {
-            let Some((cell, below)) = self.below(change) else { continue };
+        for change in changes {
+            let Some((cell, below)) = self.below_at(change, &change.old, Point::Before(change)) else { continue };
             let ran = self.inherited_at(&below, Point::Before(change)).map_or(Value::Null, |inherited| inherited.value);
             let ran = Kept::Value(ran);
 
@@ -83,7 +91,7 @@ impl Inheritance {
                 .any(|later| later.is_hold && later.position() > change.position() && later.new == ran);
             if is_returned || to.is_some_and(|to| ran.is_named(to)) {
                 change.old = ran;
-            } else if self.is_added_partner(change, cell, &below) {
+            } else if change.old == Kept::Missing && self.is_added_partner(change, cell, &below) {
                 change.old = change.new.clone();
             }
         }
@@ -105,10 +113,10 @@ impl Inheritance {
         let mut all = Vec::new();
         for step in steps {
             let has_moving_partner = steps.iter().any(|other| !other.stays() && are_partners(other.present, step.present));
-            let is_absent = *step.to == Kept::Missing || self.value_at(&step.present.path, &step.present.key, step.seen) == Kept::Missing;
-            let below = self
-                .below(step.present)
-                .filter(|_| is_absent && !is_replaced_by_digest(step, steps) && (!step.stays() || has_moving_partner));
+            let written = self.value_at(&step.present.path, &step.present.key, step.seen);
+            let own = if *step.to != Kept::Missing && (written == Kept::Missing || is_empty(&written)) { &written } else { step.to };
+            let may_override = !is_replaced_by_digest(step, steps) && (!step.stays() || has_moving_partner);
+            let below = if may_override { self.below_at(step.present, own, step.seen) } else { None };
 
             let as_override = below.and_then(|(_, below)| self.as_override(step, &below, &step.present.new));
             all.extend(as_override.or_else(|| Returned::as_written(step)));
@@ -158,7 +166,7 @@ impl Inheritance {
         place.at = whole_value(&place.at).to_vec();
         place.at.pop();
         place.at.push(whole_value(&keys[partner.winner].place.as_ref()?.at).last()?.clone());
-        let below = Below { place, keys: self.earlier_keys(cell, partner, path) };
+        let below = Below { place, keys: self.earlier_keys(cell, partner, path), app_version: None };
 
         let has_value = |inherited: Option<Inherited<'_>>| inherited.is_some_and(|one| !one.value.is_null() && one.value != "");
         let matters = has_value(self.inherited_at(&below, step.seen)) || has_value(self.inherited(&below, |key| key.value.clone()));
@@ -195,11 +203,30 @@ impl Inheritance {
         let place = change.place.clone().filter(|place| place.action == Action::Unset)?;
         let key = self.table.number_of(&change.path, &change.key)?;
         let cell = self.table.lines.iter().flat_map(|line| &line.cells).find(|cell| cell.value.keys.contains(&key))?;
-        Some((cell, Below { place, keys: self.earlier_keys(cell, &cell.value, &change.path) }))
+        Some((cell, Below { place, keys: self.earlier_keys(cell, &cell.value, &change.path), app_version: None }))
+    }
+
+    /// As [`Self::below`], at a point at which the key had the value `own`. `None`: that value was not inherited.
+    fn below_at(&self, change: &Landed, own: &Kept, point: Point<'_>) -> Option<(&Cell, Below<'_>)> {
+        if *own != Kept::Missing && !is_empty(own) {
+            return None;
+        }
+        let (cell, below) = self.below(change)?;
+        let keys = &self.table.known.keys;
+
+        let digests = cell.partner.iter().flat_map(|partner| &partner.keys).map(|key| &keys[*key]);
+        let digest = digests.map(|key| self.value_at(&key.path, &key.name, point)).rfind(|value| *value != Kept::Missing);
+        let had_digest = digest.is_some_and(|digest| matches!(digest, Kept::Value(_)) && !is_empty(&digest));
+        let is_tag = KeyKind::of_place(&below.place.at) == KeyKind::Tag;
+        let app_version = if is_tag && !had_digest { cell.app_version.map(|key| &keys[key]) } else { None };
+
+        let keys = if is_empty(own) { vec![app_version?] } else { below.keys };
+        Some((cell, Below { place: below.place, keys, app_version }))
     }
 
     fn earlier_keys(&self, cell: &Cell, layers: &Layers, path: &str) -> Vec<&Key> {
-        let keys: Vec<&Key> = layers.keys.iter().map(|key| &self.table.known.keys[*key]).collect();
+        let in_files = layers.keys.iter().filter(|key| Some(**key) != cell.app_version);
+        let keys: Vec<&Key> = in_files.map(|key| &self.table.known.keys[*key]).collect();
         let own = keys.iter().position(|key| key.path == path);
         let end = own.or_else(|| keys.iter().position(|key| cell.chain.after(path).contains(&key.path)));
         keys[..end.unwrap_or(keys.len())].to_vec()
@@ -211,6 +238,12 @@ impl Inheritance {
 
     fn inherited<'b>(&self, below: &Below<'b>, value_of: impl Fn(&Key) -> Kept) -> Option<Inherited<'b>> {
         let (key, value) = below.keys.iter().rev().map(|key| (*key, value_of(key))).find(|(_, value)| *value != Kept::Missing)?;
+        if let Some(chart) = below.app_version
+            && (is_empty(&value) || app_version::is_at(&key.path, &key.name))
+        {
+            let Kept::Value(value) = app_version::as_tag(value_of(chart)) else { return None };
+            return Some(Inherited { from: &chart.path, value });
+        }
         let Kept::Value(value) = value else { return None };
 
         // One of the keys may have a whole image, and the other only its tag.
@@ -232,7 +265,12 @@ impl Inheritance {
 
     /// The value of a key at a point in the history of any file.
     fn value_at(&self, path: &str, key: &str, point: Point<'_>) -> Kept {
-        let commit = point.commit();
+        let change = point.change();
+        self.value_when(path, key, &When { commit: point.commit().cloned(), merge_sha: change.merge_sha.clone(), at: change.merged_at })
+    }
+
+    fn value_when(&self, path: &str, key: &str, when: &When) -> Kept {
+        let commit = when.commit.as_ref();
         let number = |commit: Option<&String>| self.commits.get(commit?).copied();
 
         let mut value = Kept::Unknown;
@@ -245,8 +283,8 @@ impl Inheritance {
             }
 
             let is_stored_later = number(change.merge_sha.as_ref()).zip(number(commit)).map(|(own, other)| own < other);
-            let is_same_change = change.merge_sha == point.change().merge_sha;
-            let is_later = is_same_change || is_stored_later.unwrap_or(change.merged_at > point.change().merged_at);
+            let is_same_change = change.merge_sha == when.merge_sha;
+            let is_later = is_same_change || is_stored_later.unwrap_or(change.merged_at > when.at);
             if !is_later {
                 return change.new.clone();
             }

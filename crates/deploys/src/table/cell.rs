@@ -14,6 +14,22 @@ pub struct Cell {
     pub chain: Arc<Chain>,
     /// The key that wins is not in an own file of this environment or region.
     pub is_inherited: bool,
+    /// Of a tag, or of the digest beside it: the key `appVersion` of its chart, which an empty tag would stand for.
+    pub app_version: Option<usize>,
+    /// The key whose empty tag lets `app_version` win.
+    pub empty_tag: Option<usize>,
+}
+
+impl Cell {
+    /// The key that wins among the files of the environment, without its chart.
+    pub fn written_key(&self) -> usize {
+        self.empty_tag.unwrap_or(self.value.winner)
+    }
+
+    /// The key `appVersion`, if the environment gets its value.
+    pub fn followed_key(&self) -> Option<usize> {
+        self.empty_tag.and(self.app_version)
+    }
 }
 
 /// One value in all files of an environment. Each number is a position in the keys of the table.

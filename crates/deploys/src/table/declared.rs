@@ -11,7 +11,7 @@ use model::decide::values::Kept;
 use model::decide::values::environments::Row;
 use model::paths::SERVICES_FILE;
 
-use super::{Cell, Flaw, Known, Layers, Line};
+use super::{Cell, Flaw, Known, Layers, Line, empty_tags};
 use crate::layout::{Chain, Part, folder_of, with_stars};
 use crate::leaves::{INNER, keys_of, place_at};
 use crate::outline::{is_set_by_kustomize, kustomize_image};
@@ -123,10 +123,15 @@ impl<'k> Resolver<'k> {
                     partner,
                     chain: Arc::clone(&chain),
                     is_inherited: !chain.is_own(one.path, &chain.environment),
+                    app_version: None,
+                    empty_tag: None,
                 });
             }
         }
-        lines.into_iter().filter(|(identity, _)| wanted.contains(identity)).map(|(_, line)| line).collect()
+        for line in lines.values_mut() {
+            self.flaws.extend(empty_tags::resolve(self.known, &self.by_path, line));
+        }
+        lines.into_iter().filter(|(identity, line)| line.is_version || wanted.contains(identity)).map(|(_, line)| line).collect()
     }
 
     /// For each winner of one environment: the digest beside its tag, or the tag beside its digest.

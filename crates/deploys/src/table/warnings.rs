@@ -7,7 +7,7 @@ use super::Table;
 /// Sentences of one kind.
 const NAMED_MAX: usize = 10;
 
-/// A kustomization that does not work as the layout suggests.
+/// A file that does not work as the layout suggests.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Flaw {
     pub path: String,
@@ -30,7 +30,7 @@ impl Table {
         }
 
         let flaws = self.flaws.iter().map(|flaw| format!("{}.", flaw.words)).collect();
-        [first_of(unreadable, "files cannot be read"), first_of(flaws, "kustomizations do not fit the layout")].concat()
+        [first_of(unreadable, "files cannot be read"), first_of(flaws, "files do not fit the layout")].concat()
     }
 
     /// As [`Self::warnings`], with the slips of the layout itself. The table must have all files of the branch.

@@ -12,7 +12,7 @@ use super::limits::NESTING_MAX;
 use super::text::other_than_json;
 use super::unused::remove_unused;
 use super::writes::{Base, FileChange, FileEdit, Writes};
-use super::{OrderOptions, PRIORITY_MAX, REASON_MAX, WrittenIn};
+use super::{OrderOptions, PRIORITY_MAX, PromotionPart, REASON_MAX, WrittenIn};
 use crate::ids::PartitionKey;
 use crate::input_error::InputError;
 use crate::moment::Span;
@@ -53,9 +53,11 @@ pub(super) struct Body<'j> {
 pub(super) struct BodyChange<'j> {
     files: Option<Vec<BodyFile>>,
     edits: Option<Vec<&'j RawValue>>,
+    pub promotion: Option<Box<PromotionPart>>,
     pub written_in: Option<Vec<WrittenIn>>,
     pub keep_type: Option<Vec<usize>>,
     pub keep_form: Option<Vec<usize>>,
+    pub anyway: bool,
     expects: Option<Vec<&'j RawValue>>,
 }
 
@@ -161,15 +163,21 @@ impl<'j> Body<'j> {
         }
         let known = fields.problems.len();
         body.change = fields.given("change").and_then(|text| fields.object("change", text)).map(|Members(members)| {
-            let mut fields =
-                Fields::new("change.", &["files", "edits", "written_in", "keep_type", "keep_form", "expects"], members, fields.problems);
+            let mut fields = Fields::new(
+                "change.",
+                &["files", "edits", "promotion", "written_in", "keep_type", "keep_form", "expects", "anyway"],
+                members,
+                fields.problems,
+            );
             BodyChange {
                 files: fields.list("files"),
                 edits: fields.list("edits"),
+                promotion: fields.typed("promotion"),
                 written_in: fields.list("written_in"),
                 keep_type: fields.list("keep_type"),
                 keep_form: fields.list("keep_form"),
                 expects: fields.list("expects"),
+                anyway: fields.flag("anyway"),
             }
         });
         // A member that could not be read has its own problem, and is not reported as missing.

@@ -40,6 +40,8 @@ pub struct ValueChange {
     pub keep_form: Vec<usize>,
     /// Conditions on keys that it does not set: each is an edit whose result the file must have. Of several for one key, one is enough.
     pub expects: Vec<FileEdit>,
+    /// The sender accepts that an environment may not get these values, or only some of them.
+    pub anyway: bool,
 }
 
 /// The change that gives an access, or replaces an access in force.
@@ -153,6 +155,20 @@ impl Change {
                 Ok(())
             }
             _ => Err("change.expects does not fit the request; send the change as the action plan_promotion gives it".to_owned()),
+        }
+    }
+
+    pub fn accepts_doubts(&self) -> bool {
+        matches!(self, Self::Value(value) if value.anyway)
+    }
+
+    pub(super) fn accept_doubts(&mut self) -> Result<(), String> {
+        match self {
+            Self::Value(value) if !value.writes.edits.is_empty() => {
+                value.anyway = true;
+                Ok(())
+            }
+            _ => Err("change.anyway is only for the edits of the action \"change\"".to_owned()),
         }
     }
 

@@ -81,9 +81,11 @@ impl Request {
                 format!("approval_ref is longer than {APPROVAL_REF_MAX} characters or contains a control character"),
             ));
         }
+        let promotion = parsed.change.as_ref().and_then(|change| change.promotion.clone());
         let written_in = parsed.change.as_ref().and_then(|change| change.written_in.clone());
         let keep_type = parsed.change.as_ref().and_then(|change| change.keep_type.clone());
         let keep_form = parsed.change.as_ref().and_then(|change| change.keep_form.clone());
+        let anyway = parsed.change.as_ref().is_some_and(|change| change.anyway);
         let expects = parsed.change.as_ref().and_then(|change| check_expects(&mut problems, change));
         let (writes, insisted) = parsed.change.map(|change| check_change(&mut problems, change, parsed.action)).unzip();
         let of_change = [
@@ -123,6 +125,9 @@ impl Request {
         let mut change = writes.map(|writes| Change::of(action, writes));
         let mut warnings = Vec::new();
         if let Some(change) = &mut change {
+            if let Some(part) = &promotion {
+                part.check(change, parsed.order).map_err(|why| vec![InputError::invalid("change.promotion", why)])?;
+            }
             if let Some(written_in) = written_in {
                 change.set_written_in(written_in).map_err(|why| vec![InputError::invalid("change.written_in", why)])?;
             }
@@ -134,6 +139,9 @@ impl Request {
             }
             if let Some(expects) = expects {
                 change.set_expects(expects).map_err(|why| vec![InputError::invalid("change.expects", why)])?;
+            }
+            if anyway {
+                change.accept_doubts().map_err(|why| vec![InputError::invalid("change.anyway", why)])?;
             }
             change.check_sizes().map_err(|why| vec![InputError::invalid("change", why)])?;
             warnings = value_checks::check(change, &insisted.unwrap_or_default(), is_short_form)?;
@@ -158,12 +166,14 @@ impl Request {
             is_temporary,
             sequence: parsed.sequence,
             order: OrderOptions { sequence_of_place: parsed.order.sequence_of_place || is_short_form, ..parsed.order },
+            promotion,
             duration_s: parsed.duration_s,
-            reason: parsed.reason.map(Self::callers_reason),
+            reason: parsed.reason,
             is_break_glass: parsed.break_glass,
             names_no_repository: parsed.names_no_repository,
             ordered_by: None,
             owes_return: false,
+            is_offboard: false,
             asked: None,
             warnings,
         };

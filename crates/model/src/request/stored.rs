@@ -26,11 +26,12 @@ use crate::ids::OperationId;
 use crate::secrets::{InFile, NOT_SHOWN, Origin, shown_entry};
 use crate::state;
 
-// A change of values has no entries, so `entries` carries these four members of `ValueChange`.
+// A change of values has no entries, so `entries` carries these members of `ValueChange`.
 const WRITTEN_IN: &str = "written_in";
 const LEFT_OUT: &str = "left_out";
 const KEEP_TYPE: &str = "keep_type";
 const KEEP_FORM: &str = "keep_form";
+const ANYWAY: &str = "anyway";
 /// The conditions of a change (`expects`) follow its edits, and have this text as their `was`.
 const AS_PLANNED: &str = "as it was at the plan";
 
@@ -113,7 +114,16 @@ impl From<Stored> for ValueChange {
         let count = edits.iter().skip(usize::from(files.is_empty())).rev().take_while(is_condition).count();
         let mut expects = edits.split_off(edits.len() - count);
         expects.iter_mut().for_each(|file| file.edit.was = None);
-        Self { writes: Writes { files, edits }, undo, left_out, written_in, keep_type, keep_form, expects }
+        Self {
+            writes: Writes { files, edits },
+            undo,
+            left_out,
+            written_in,
+            keep_type,
+            keep_form,
+            expects,
+            anyway: members.contains_key(ANYWAY),
+        }
     }
 }
 
@@ -156,7 +166,7 @@ impl From<RevokeChange> for Stored {
 impl From<Change> for Stored {
     fn from(change: Change) -> Self {
         match change {
-            Change::Value(ValueChange { mut writes, undo, left_out, written_in, keep_type, keep_form, mut expects }) => {
+            Change::Value(ValueChange { mut writes, undo, left_out, written_in, keep_type, keep_form, mut expects, anyway }) => {
                 let mut members = Attributes::from_iter([
                     (WRITTEN_IN.to_owned(), json!(written_in)),
                     (LEFT_OUT.to_owned(), json!(left_out)),
@@ -164,6 +174,9 @@ impl From<Change> for Stored {
                     (KEEP_FORM.to_owned(), json!(keep_form)),
                 ]);
                 members.retain(|_, all| *all != json!([]));
+                if anyway {
+                    members.insert(ANYWAY.to_owned(), json!(true));
+                }
                 expects.iter_mut().for_each(|file| file.edit.was = Some(Some(AS_PLANNED.into())));
                 writes.edits.append(&mut expects);
                 Self { undo, entries: (!members.is_empty()).then_some(Entries::Listed(members)), ..writes.into() }

@@ -3,12 +3,11 @@
 use std::collections::BTreeSet;
 
 use api::deploys::TriedRollback;
+use api::doubts::{self, Doubts};
 use api::ops::orders;
 use api::values::NoValue;
 use deploys::charts::is_of_dependencies;
-use deploys::file::File;
 use deploys::file_names::lock_of;
-use deploys::markers::flux_warning;
 use model::ids::{OperationId, TargetKey};
 use model::input_error::InputError;
 use model::paths::{check_path, is_allowed, is_generated};
@@ -139,13 +138,13 @@ async fn trial(
     let later_keys = Box::pin(pipeline::rollback::later_keys(relay, partition, &head, &change)).await?;
     let mut members = vec![(OperationId::new(), change)];
     let mut refused = pipeline::rollback::prepare(relay, &partition.key, &project, &mut members).await?;
-    let mut warnings = Vec::new();
+    let mut doubts = Doubts::new();
     if refused.is_empty() {
         let at = project.at(&*relay.forge, &head);
         let settings = &partition.settings;
         let places = settings.places();
         let (files, rendered) = first_rendering(at, &places, &members, &settings.allowed_prefixes, &settings.secrets).await?;
-        refused = rendered.expelled;
+        refused.clone_from(&rendered.expelled);
         if refused.is_empty() {
             let scope = DraftScope {
                 batch: None,
@@ -157,15 +156,20 @@ async fn trial(
                 gives_up: false,
             };
             refused = Box::pin(relay.check_inherited(&scope, &head, &members)).await?;
-        }
-
-        for file in members.iter().flat_map(|(_, change)| change.edits()) {
-            let text = files.get(&file.path).and_then(|found| found.text.as_ref()?.as_deref().ok());
-            warnings.extend(text.and_then(|text| flux_warning(&File::new(&file.path, text, &places, &settings.secrets, None), &file.edit)));
+            if refused.is_empty() {
+                let found = Box::pin(relay.doubts(&scope, &head, &members, (&files, &rendered))).await?;
+                doubts.extend(found.into_iter().flat_map(|(_, own)| own));
+            }
         }
     }
-    let plan_again = !refused.is_empty() && knows_more_of_locks;
-    Ok(TriedRollback { rejection: refused.pop().map(|one| one.reason), later_keys, warnings, plan_again })
+
+    let mut tried = TriedRollback { rejection: refused.pop().map(|one| one.reason), later_keys, ..TriedRollback::default() };
+    if members.iter().any(|(_, change)| change.accepts_doubts()) {
+        tried.warnings = doubts.iter().map(|doubt| format!("{}.", doubt.message)).collect();
+    } else if !doubts.is_empty() {
+        tried.rejection = Some(doubts::rejection(&doubts));
+    }
+    Ok(TriedRollback { plan_again: tried.rejection.is_some() && knows_more_of_locks, doubts, ..tried })
 }
 
 /// The locks of the charts whose dependencies the rollback changes, unless a bot writes them.

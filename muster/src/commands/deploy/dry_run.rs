@@ -3,14 +3,18 @@
 use std::path::Path;
 
 use api::admissions::NewRequest;
+use api::doubts::Doubts;
+use deploys::doubts::{of_edits, other_uses};
+use deploys::file::File;
 use model::decide::claim::misspelled::MissingName;
-use model::decide::claim::render::render;
+use model::decide::claim::render::{Rendered, render};
 use model::decide::claim::words::{added, left_out};
 use model::files::{BaseFile, BaseFiles, Kind as FileKind};
 use model::ids::OperationId;
 use model::paths::folders_above;
 use model::request::{Change, FileEdit, Request, check_form, keep_types};
 use model::secrets::Patterns;
+use places::Places;
 use serde_json::json;
 
 use super::location::Location;
@@ -75,7 +79,7 @@ pub(super) fn rendered(location: &Location, change: &Change, screen: &Screen) ->
     for file in found.writes_mut().edits.iter_mut().filter(|file| missing.contains(&file.path.as_str())) {
         file.edit.create = false;
     }
-    let refused = |why: &str| Failure::new(Kind::No, format!("with the files of your working tree: {}", options::with_hints(why)));
+    let refused = |why: &str| Failure::new(Kind::No, format!("with the files of your working tree: {why}"));
     if let Some((_, unclear)) = keep_types([&mut found], &base).pop_first() {
         return Err(refused(&unclear.to_string()));
     }
@@ -83,6 +87,10 @@ pub(super) fn rendered(location: &Location, change: &Change, screen: &Screen) ->
     let rendered = render(&[(OperationId::new(), found)], &base, &[String::new()]);
     if let Some(rejected) = rendered.expelled.first() {
         return Err(refused(&rejected.reason));
+    }
+    let doubts = doubts_in_files(change, &base, &rendered);
+    if !doubts.is_empty() && !change.accepts_doubts() {
+        return Err(refused(&api::doubts::rejection(&doubts)));
     }
     for key in rendered.learnt.iter().flat_map(|(_, change)| added(change)) {
         screen.progress(&format!("This key is missing, and would be added: {key}"));
@@ -122,6 +130,22 @@ fn check_doubtful_texts(change: &Change, base: &BaseFiles, screen: &Screen) -> R
         }
     }
     Ok(())
+}
+
+/// Only a round also looks at the lock and the folder `charts/` of a chart.
+fn doubts_in_files(change: &Change, base: &BaseFiles, rendered: &Rendered) -> Doubts {
+    let places = Places::of_path_template("access/{target_key}/{subject_id}.json");
+    let mut doubts = Doubts::new();
+    for file in &rendered.files {
+        let edits = Vec::from_iter(change.edits().iter().filter(|own| own.path == file.path).map(|own| &own.edit));
+        let before = base.get(&file.path).and_then(|found| found.text.as_ref()?.as_deref().ok());
+        let format = edits.first().and_then(|edit| edit.format);
+        let [before, after] =
+            [before, file.content.as_deref()].map(|text| File::new(&file.path, text.unwrap_or_default(), &places, Patterns::NONE, format));
+        doubts.extend(of_edits(&after, &edits));
+        doubts.extend(other_uses(&before, &edits, &edits));
+    }
+    doubts
 }
 
 /// The file, or the link or submodule on its path. Git follows no link.

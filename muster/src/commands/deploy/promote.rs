@@ -11,9 +11,9 @@ use super::{Options, present, send_planned, wrong};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Client};
 use crate::commands::base::confirm::agreed;
+use crate::commands::base::describe;
 use crate::commands::base::repository::{Destination, WhichBranch};
 use crate::commands::base::send_request::Sending;
-use crate::commands::base::{describe, options};
 use crate::screen::Screen;
 
 #[derive(Debug, Args)]
@@ -42,6 +42,9 @@ pub struct Promote {
     /// Also change a value with a YAML anchor, and so each alias of it
     #[arg(long)]
     anchors: bool,
+    /// Also promote a service if the destination may not get all that the source runs
+    #[arg(long)]
+    anyway: bool,
     /// The subject of the request for one service, if a rule needs one [default: FILE:KEY]
     #[arg(long)]
     subject: Option<String>,
@@ -83,10 +86,16 @@ pub async fn promote(client: &Client, promote: Promote, screen: &Screen) -> Resu
         .map(|service| Outcome::new(service, obstacle(service, all || is_only_a_part(service, &plan, &services))))
         .collect();
     send_planned::all(client, &options, &to, &mut outcomes, screen).await?;
+    let id = if dry_run { None } else { report::promotion_id(client, &outcomes).await };
+    if let Some(id) = &id
+        && outcomes.iter().any(Outcome::needs_approval)
+    {
+        screen.progress(&format!("One decision of an approver covers all services: muster approve {}", screen.id(id)));
+    }
     if options.sending.wait && !dry_run {
         send_planned::wait(client, &options.sending, &mut outcomes, screen).await?;
     }
-    report::report(&plan, &outcomes, &options, &to, screen)
+    report::report(&plan, id.as_deref(), &outcomes, &options, &to, screen)
 }
 
 async fn read_plan(client: &Client, promote: &Promote, to: &Destination) -> Result<Answer<Promotion>, Failure> {
@@ -100,6 +109,7 @@ async fn read_plan(client: &Client, promote: &Promote, to: &Destination) -> Resu
         rolled_back: promote.rolled_back,
         other_image: promote.other_image,
         anchors: promote.anchors,
+        anyway: promote.anyway,
     };
     client.read_order(&order).await.map_err(|failure| {
         let answer = failure.to_json();
@@ -116,19 +126,20 @@ fn show(plan: &Promotion, is_for_all: bool, screen: &Screen) {
     for service in &plan.services {
         let name = &service.service;
         let is_same = service.state == State::Same;
-        if is_same && is_for_all && service.notes.is_empty() {
+        if is_same && is_for_all && service.notes.is_empty() && service.doubts.is_empty() {
             continue;
         }
         screen.progress(&match &service.reason {
             _ if is_same && service.left_behind > 0 => format!("{name}: Muster has nothing to copy, but {} may differ", plan.to),
             _ if is_same => format!("{name}: {} has the versions of {} already", plan.to, plan.from),
-            Some(reason) => format!("{name}: left out, because {}", options::with_hints(reason)),
+            Some(reason) => format!("{name}: left out, because {reason}"),
             None => format!("{name}:"),
         });
         service.values.iter().for_each(|value| screen.progress(&format!("  {}", value.in_words())));
-        for note in &service.notes {
-            let has_label = ["Warning: ", "Stays behind: "].iter().any(|label| note.starts_with(label));
-            screen.progress(&format!("  {}{note}", if has_label { "" } else { "Note: " }));
+        service.notes.iter().for_each(|note| screen.progress(&format!("  Note: {note}")));
+        // In that state, the reason has them.
+        if service.state != State::Doubtful {
+            service.doubts.iter().for_each(|doubt| screen.progress(&format!("  {}", doubt.as_warning())));
         }
     }
 }
@@ -144,13 +155,14 @@ fn is_only_a_part(service: &PromotedService, plan: &Promotion, typed: &[String])
 
 /// Why the plan has no request for a service that the user wants to promote.
 fn obstacle(service: &PromotedService, may_be_missing: bool) -> Option<Failure> {
-    let reason = options::with_hints(service.reason.as_deref()?);
+    let reason = service.reason.clone()?;
     Some(match service.state.known() {
         Some(State::Missing) if may_be_missing => return None,
         Some(State::Missing) => Failure::new(Kind::NotFound, reason),
         Some(State::Unapplied) => Failure::new(Kind::No, format!("{reason}; to promote it anyway, add --unapplied")),
         Some(State::RolledBack) => Failure::new(Kind::No, format!("{reason}; to promote it anyway, add --rolled-back")),
         Some(State::OtherImage) => Failure::new(Kind::No, format!("{reason}; if both have this version, add --other-image")),
+        Some(State::Doubtful) => Failure::new(Kind::No, format!("{reason}. To accept that, add --anyway")),
         Some(State::Refused | State::Ready | State::Same) | None => Failure::new(Kind::No, reason),
     })
 }

@@ -19,11 +19,12 @@ use uuid::Uuid;
 use super::past::{Parameters, file_and_key, file_and_key_for_shell, for_shell};
 use super::service::{InEnvironment, instead_of_file};
 use super::{Options, addressed, show_dry_run, wrong};
-use crate::client::failure::Failure;
+use crate::client::failure::{Failure, Kind};
 use crate::client::{Call, Client};
 use crate::commands::base::confirm::agreed;
 use crate::commands::base::describe;
 use crate::commands::base::ids::id_to_change;
+use crate::commands::base::promotions;
 use crate::commands::base::proposals::{self, RequestOrProposal};
 use crate::commands::base::repository::{Destination, WhichBranch};
 use crate::commands::base::send_request::Sending;
@@ -32,13 +33,13 @@ use plan::checked_plan;
 
 #[derive(Debug, Args)]
 pub struct Rollback {
-    /// The file, as for `muster set`; a service, with --env; or the ID of a merged request, to undo all its values
+    /// The file, as for `muster set`; a service, with --env; or the ID of a promotion or a merged request, to undo all its values
     #[arg(value_name = "FILE")]
     named: String,
     /// Roll back only this key; a tag takes its digest and its name along [default: the keys of the file's newest change]
     #[arg(value_name = "KEY")]
     only_key: Option<String>,
-    /// More requests, as `muster promote` prints them
+    /// More requests
     #[arg(value_name = "ID")]
     more: Vec<String>,
     /// Roll back the service in this environment, in all its files
@@ -47,6 +48,9 @@ pub struct Rollback {
     /// Return to this value of `muster history`, or to the values of commit:ID [default: the last earlier value that has not failed to apply]
     #[arg(long, value_name = "VALUE", value_parser = clap::builder::NonEmptyStringValueParser::new())]
     to: Option<String>,
+    /// Roll back also if an environment may not get the earlier values, for example because Flux writes them too
+    #[arg(long)]
+    anyway: bool,
     /// The subject of the request, if a rule needs one [default: FILE:KEY]
     #[arg(long)]
     subject: Option<String>,
@@ -60,6 +64,9 @@ pub struct Rollback {
     dry_run: bool,
     #[command(flatten)]
     sending: Sending,
+    /// The command that ends all holds, if the user has named a promotion.
+    #[arg(skip)]
+    release: Option<String>,
 }
 
 fn is_id(typed: &str) -> bool {
@@ -168,6 +175,25 @@ impl Rollback {
 }
 
 pub async fn rollback(client: &Client, rollback: Rollback, screen: &Screen) -> Result<(), Failure> {
+    let names_only_id = is_id(&rollback.named) && rollback.only_key.is_none() && rollback.env.is_none() && rollback.to.is_none();
+    let promotion = if names_only_id { promotions::find(client, &rollback.named).await? } else { None };
+    let Some(promotion) = promotion else { return Box::pin(roll_back_named(client, rollback, screen)).await };
+
+    let id = screen.id(&promotion.promotion_id);
+    let mut merged = promotion.services.iter().filter(|service| service.is_merged()).map(|service| service.id().to_owned());
+    let Some(named) = merged.next() else {
+        return Err(Failure::new(Kind::NotFound, format!("no service of this promotion has merged. To stop it: muster withdraw {id}")));
+    };
+    let only_key = merged.next();
+    let release = format!("muster release {id}");
+    let rollback = Rollback { named, only_key, more: merged.collect(), release: Some(release), ..rollback };
+    Box::pin(roll_back_named(client, rollback, screen)).await?;
+
+    let what = format!("these services have not merged, and can still land. To stop them, run `muster withdraw {id}`");
+    promotions::none_of(&what, promotion.services.iter().filter(|service| service.is_underway), screen)
+}
+
+async fn roll_back_named(client: &Client, rollback: Rollback, screen: &Screen) -> Result<(), Failure> {
     if let Some(ids) = rollback.several_ids()? {
         return Box::pin(several::rollback(client, rollback, ids, screen)).await;
     }
@@ -182,7 +208,7 @@ pub async fn rollback(client: &Client, rollback: Rollback, screen: &Screen) -> R
             return Err(label.explain(rollback.with_choices(failure, to.as_ref())));
         }
     };
-    let release = rollback.release_command(&plan);
+    let release = rollback.release.clone().unwrap_or_else(|| rollback.release_command(&plan));
     let label = if to.is_some() { label } else { rollback.which.repository.of_target(client, &plan.target_key).await? };
     let to = Destination { target: plan.target_key, label, is_elsewhere: false };
     let Rollback { subject, which, yes, dry_run, mut sending, .. } = rollback;

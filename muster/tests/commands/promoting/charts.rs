@@ -108,16 +108,17 @@ async fn a_rollback_is_refused_if_no_lock_has_ever_fitted_it() {
 }
 
 #[tokio::test]
-async fn set_warns_only_if_the_lock_stops_fitting() {
+async fn set_is_rejected_only_if_the_lock_stops_fitting() {
     let shop = Shop::with_charts(&[chart("prod", "1.0.0"), chart("staging", "1.0.0")[..1].to_vec()]).await;
-    let warns = async |path: &str, words: &str| {
-        shop.expect("olga", &format!("set {path} {words} --wait"), 0, "").await.err.contains("Chart.lock will not fit")
-    };
-    let version = |version: &str| format!("dependencies[name=lib].version={version}");
+    let set =
+        async |path: &str, words: &str, code: i32, said: &str| shop.expect("olga", &format!("set {path} {words} --wait"), code, said).await;
 
-    assert!(!warns(CHART, &version("1.0.0")).await && !warns(CHART, "version=0.2.0").await);
-    assert!(!warns("apps/shop/staging/Chart.yaml", &version("2.0.0")).await);
-    assert!(warns(CHART, &version("2.0.0")).await);
+    set(CHART, "dependencies[name=lib].version=1.0.0", 0, "").await;
+    set(CHART, "version=0.2.0", 0, "").await;
+    set("apps/shop/staging/Chart.yaml", "dependencies[name=lib].version=2.0.0", 0, "").await;
+    set(CHART, "dependencies[name=lib].version=2.0.0", 1, "Chart.lock would not fit").await;
+    shop.assert_builds("1.0.0");
+    set(CHART, "dependencies[name=lib].version=2.0.0 --anyway", 0, "").await;
 
     // The rollback makes the lock fit again.
     shop.expect("olga", &format!("rollback {CHART} --yes --wait"), 0, "2.0.0 → 1.0.0").await;
@@ -125,20 +126,22 @@ async fn set_warns_only_if_the_lock_stops_fitting() {
     shop.expect("olga", &format!("release {CHART}"), 0, "Released").await;
 
     shop.expect("olga", &format!("partition set default --generated {LOCK} -m bot"), 0, "").await;
-    assert!(!warns(CHART, &version("3.0.0")).await);
+    set(CHART, "dependencies[name=lib].version=3.0.0", 0, "").await;
 }
 
 #[tokio::test]
-async fn another_version_in_the_folder_charts_stops_a_promotion_and_a_rollback() {
+async fn another_version_in_the_folder_charts_stops_each_command() {
     let unpacked = |version: &str| ("apps/shop/prod/charts/lib/Chart.yaml".to_owned(), library(version).1);
     let archive = |version: &str| (format!("apps/shop/prod/charts/lib-{version}.tgz"), "an archive".to_owned());
     for copy in [&unpacked as &dyn Fn(&str) -> (String, String), &archive] {
-        let shop = Shop::with_charts(&[chart("prod", "1.0.0"), chart("staging", "3.0.0")]).await;
-        shop.commit_files(&[chart("prod", "2.0.0"), vec![copy("2.0.0")]].concat()).await;
+        let shop = Shop::with_charts(&[chart("prod", "1.0.0"), chart("staging", "2.0.0")]).await;
+        shop.commit_files(&[chart("prod", "2.0.0"), chart("staging", "3.0.0"), vec![copy("2.0.0")]].concat()).await;
 
         let refusal = "charts/ beside apps/shop/prod/Chart.yaml has another version of lib, and Helm would render that instead of";
         shop.promote("olga", "shop --yes", 1, &format!("{refusal} 3.0.0")).await;
         shop.expect("olga", &format!("rollback {CHART} --yes"), 1, &format!("{refusal} 1.0.0")).await;
+        shop.expect("olga", &format!("set {CHART} dependencies[name=lib].version=4.0.0 --wait"), 1, &format!("{refusal} 4.0.0")).await;
+        shop.promote("olga", "shop --anyway --dry-run", 0, &format!("Warning: the folder {refusal} 3.0.0")).await;
 
         shop.expect("olga", "partition set default --generated apps/shop/prod/charts/ -m bot", 0, "").await;
         shop.expect("olga", &format!("rollback {CHART} --dry-run"), 0, "2.0.0 → 1.0.0").await;
@@ -147,23 +150,32 @@ async fn another_version_in_the_folder_charts_stops_a_promotion_and_a_rollback()
 }
 
 #[tokio::test]
+async fn an_old_archive_beside_the_new_one_stops_a_promotion() {
+    let archives = ["1.0.0", "2.0.0"].map(|version| (format!("apps/shop/prod/charts/lib-{version}.tgz"), "an archive".to_owned()));
+    let shop = Shop::with_charts(&[chart("prod", "1.0.0"), chart("staging", "2.0.0"), archives.to_vec()]).await;
+    shop.promote("olga", "shop --yes", 1, "Helm may take its default values for 2.0.0").await;
+
+    shop.journey.forge.push_as("dora", "main", &[(archives[0].0.as_str(), None)], "Remove the old archive").await.expect("a push");
+    shop.promote("olga", "shop --yes --wait", 0, "Promoted 1 service").await;
+}
+
+#[tokio::test]
 async fn locks_that_differ_behind_equal_ranges_are_named() {
     let ranged = |environment: &str, version: &str| chart_with(environment, "~1.2.0", version, &["enabled: true"]);
     let shop = Shop::with_charts(&[ranged("prod", "1.2.0"), ranged("staging", "1.2.1")]).await;
-    let done =
-        shop.promote("olga", "shop --yes", 0, "Stays behind: apps/shop/prod/Chart.lock has lib 1.2.0 in prod, and 1.2.1 in staging").await;
+    let done = shop.promote("olga", "shop --yes", 1, "apps/shop/prod/Chart.lock has lib 1.2.0 in prod, and 1.2.1 in staging").await;
     assert!(!done.err.contains("already"), "{done:?}");
 
     shop.commit_files(&ranged("prod", "1.2.1")).await;
     shop.promote("olga", "shop --yes", 0, "prod has the versions of staging already").await;
-    shop.expect("olga", &format!("set {CHART} dependencies[name=lib].version=1.2.1"), 0, "Chart.lock will not fit").await;
+    shop.expect("olga", &format!("set {CHART} dependencies[name=lib].version=1.2.1 --wait"), 1, "Chart.lock would not fit").await;
 }
 
 #[tokio::test]
 async fn a_rollback_does_not_break_a_lock_that_fits() {
     let shop = Shop::with_charts(&[chart("prod", "1.0.0")]).await;
     for version in ["2.0.0", "3.0.0"] {
-        shop.expect("olga", &format!("set {CHART} dependencies[name=lib].version={version} --wait"), 0, "").await;
+        shop.expect("olga", &format!("set {CHART} dependencies[name=lib].version={version} --anyway --wait"), 0, "").await;
     }
     shop.expect("olga", &format!("rollback {CHART} --dry-run"), 0, "3.0.0 → 2.0.0").await;
 

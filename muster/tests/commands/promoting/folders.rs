@@ -1,4 +1,4 @@
-//! A declared service is its folder. What a promotion has not compared there, it names.
+//! A declared service is its folder. A version there that a promotion has not compared is a doubt.
 
 use local::gitlab::Fault;
 use model::paths::SERVICES_FILE;
@@ -48,14 +48,14 @@ async fn a_version_that_only_the_destination_has_beside_its_files_is_named_at_on
     let others = [("apps/units/other/prod/us/kustomization.yaml", pin), ("apps/units/shop/prod/notes.yaml", "replicas: 3\n")];
     shop.commit(&others).await;
     let clean = shop.promote("olga", "shop --dry-run", 0, "would promote 1 service").await;
-    assert!(!clean.err.contains("Stays behind") && !clean.err.contains("Note"), "{clean:?}");
+    assert!(!clean.err.contains("Note"), "{clean:?}");
 
     shop.commit(&[("apps/units/shop/hotfix/kustomization.yaml", pin)]).await;
-    let noted = shop.promote("olga", "shop --dry-run", 0, "Note: apps/units/shop/hotfix/kustomization.yaml has a version").await;
-    assert!(!noted.err.contains("Stays behind"), "{noted:?}");
+    shop.promote("olga", "shop --dry-run", 0, "Note: apps/units/shop/hotfix/kustomization.yaml has a version").await;
 
     shop.commit(&[("apps/units/shop/prod/us/kustomization.yaml", pin)]).await;
-    let done = shop.promote("olga", "shop --yes --wait", 0, "Stays behind: apps/units/shop/prod/us/kustomization.yaml").await;
+    shop.promote("olga", "shop --yes --wait", 1, "prod/us/kustomization.yaml has a version that Muster has not compared").await;
+    let done = shop.promote("olga", "shop --yes --wait --anyway", 0, "Warning: apps/units/shop/prod/us/kustomization.yaml").await;
     assert!(done.out.contains("Promoted 1 service") && done.out.contains("may still differ in: shop"), "{done:?}");
 }
 
@@ -89,8 +89,8 @@ async fn the_declared_names_of_the_environments_find_an_undeclared_file() {
     .await;
     shop.declare("environments: [at22, tt02, live]\nservices:\n- files: 'apps/{service}/values-{environment}.yaml'\n").await;
 
-    let done = shop.expect("olga", "promote live-portal --from tt02 --to live --dry-run", 0, ".argocd-source-live-portal-live.yaml").await;
-    assert!(done.err.contains("Stays behind") && !done.err.contains("at22"), "{done:?}");
+    let done = shop.expect("olga", "promote live-portal --from tt02 --to live --dry-run", 1, ".argocd-source-live-portal-live.yaml").await;
+    assert!(done.err.contains("has not compared") && !done.err.contains("at22"), "{done:?}");
     assert!(shop.expect("olga", "deploys", 0, "1.0.7").await.out.lines().all(|line| line.starts_with("live-portal\t")));
 }
 
@@ -109,8 +109,8 @@ async fn a_forbidden_region_is_named_without_its_path() {
     };
 
     let one_region = "apps/cart/staging/, apps/cart/prod/eu/, apps/cart/prod/all.yaml";
-    promote_with(one_region, "--from staging --to prod", 0, "Stays behind: you may not read all its files in prod").await;
-    assert!(!promote_with(one_region, "--from staging --to prod/eu", 0, "would promote").await.err.contains("Stays behind"));
+    promote_with(one_region, "--from staging --to prod", 1, "you may not read all its files in prod").await;
+    promote_with(one_region, "--from staging --to prod/eu", 0, "would promote").await;
     promote_with(one_region, "--from prod --to staging", 1, "name a region that you may read").await;
 
     // The forbidden region would inherit a new value of the file that all regions share.
@@ -120,7 +120,7 @@ async fn a_forbidden_region_is_named_without_its_path() {
 
     shop.journey.forge.push_as("dora", "main", &[(files[2], None)], "Close the region").await.expect("a push");
     shop.expect("olga", "adopt -m read", 0, "").await;
-    assert!(!promote_with(one_region, "--from staging --to prod", 0, "would promote").await.err.contains("Stays behind"));
+    promote_with(one_region, "--from staging --to prod", 0, "would promote").await;
 }
 
 #[tokio::test]
@@ -148,10 +148,10 @@ async fn what_is_no_version_gets_no_warning() {
     let entry = "- files: ['apps/{service}/{environment}/application.yaml', 'apps/{service}/{environment}/kustomization.yaml']";
     let shop = Shop::with_entries(entry, &files).await;
     let done = shop.promote("olga", "shop --yes --wait", 0, "Promoted 1 service").await;
-    assert!(!done.err.contains("Stays behind") && !done.out.contains("may still differ"), "{done:?}");
+    assert!(!done.err.contains("Note") && !done.out.contains("may still differ"), "{done:?}");
 
     shop.commit(&[("apps/shop/staging/application.yaml", "upgrade: {target: {version: 2.3.0}}\n")]).await;
-    shop.promote("olga", "shop --dry-run", 0, "upgrade.target.version is not set in prod, and 2.3.0 in staging").await;
+    shop.promote("olga", "shop --dry-run", 1, "upgrade.target.version is not set in prod, and 2.3.0 in staging").await;
 }
 
 #[tokio::test]
@@ -167,14 +167,14 @@ async fn a_declared_key_in_an_undeclared_file_is_named() {
     let release = "plugin: {release: VERSION}\n";
     let files = [("apps/shop/ENV/values.yaml", release), ("apps/shop/prod/us/values.yaml", release)];
     let shop = Shop::with_entries("- {files: 'apps/{service}/{environment}/values.yaml', versions: [plugin.release]}", &files).await;
-    shop.promote("olga", "shop --dry-run", 0, "Stays behind: apps/shop/prod/us/values.yaml has a version").await;
+    shop.promote("olga", "shop --dry-run", 1, "apps/shop/prod/us/values.yaml has a version").await;
 }
 
 #[tokio::test]
-async fn a_folder_with_another_name_only_gives_a_warning() {
+async fn a_file_in_a_folder_with_another_name_is_named_and_not_copied() {
     let files = [("apps/cart/ENV/site.yaml", TAG), ("apps/cart/ENV/us/values.yaml", TAG), ("apps/mail/ENV/values.yaml", TAG)];
     let shop = Shop::with_entries("- {name: checkout, files: 'apps/cart/{environment}/site.yaml'}", &files).await;
-    let done = shop.promote("olga", "checkout --dry-run", 0, "Stays behind: apps/cart/prod/us/values.yaml has a version").await;
+    let done = shop.promote("olga", "checkout --dry-run", 1, "apps/cart/prod/us/values.yaml has a version").await;
     assert!(!done.err.contains("mail") && !done.err.contains("values.yaml imageTag"), "{done:?}");
 }
 

@@ -353,7 +353,7 @@ async fn a_waiting_version_that_the_source_lacks_is_named() {
 
     shop.expect("olga", "pause -m freeze", 0, "").await;
     shop.send("olga", &format!("set {} image.tag=v2 --create", path("prod/cart"))).await;
-    shop.promote("olga", "cart --dry-run", 0, "is v2 in prod, and staging has no such value").await;
+    shop.promote("olga", "cart --dry-run", 1, "is v2 in prod, and staging has no such value").await;
 }
 
 #[tokio::test]

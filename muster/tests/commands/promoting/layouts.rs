@@ -207,8 +207,8 @@ async fn a_part_outside_the_folders_of_muster_is_named() {
     shop.promote(
         "olga",
         "cart --dry-run",
-        0,
-        "Stays behind: the layout may give it another part, but infra/cart/prod.yaml lies outside the folders of Muster",
+        1,
+        "the layout may give it another part, but infra/cart/prod.yaml lies outside the folders of Muster",
     )
     .await;
 }

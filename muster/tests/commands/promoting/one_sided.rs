@@ -1,4 +1,4 @@
-//! What only one environment of a declared service has stays behind, and changes nothing else.
+//! What only one environment of a declared service has is a doubt, and changes nothing else.
 
 use model::paths::SERVICES_FILE;
 
@@ -15,7 +15,7 @@ async fn a_document_that_only_the_source_has_is_not_taken_for_another() {
     ])
     .await;
 
-    shop.promote("olga", "cart --yes", 0, "Stays behind: prod lacks #Job/trial image.|tag").await;
+    shop.promote("olga", "cart --yes --anyway", 0, "Warning: prod lacks #Job/trial image.|tag").await;
     assert_eq!(shop.journey.world.count("operation").await, 0);
 }
 
@@ -32,5 +32,5 @@ async fn a_region_without_a_file_of_its_own_is_named() {
     ])
     .await;
 
-    shop.promote("olga", "cart --dry-run", 0, "Stays behind: prod/us lacks apps/prod/us/cart.yaml").await;
+    shop.promote("olga", "cart --dry-run", 1, "prod/us lacks apps/prod/us/cart.yaml").await;
 }

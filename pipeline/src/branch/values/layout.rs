@@ -76,17 +76,16 @@ impl Recorder<'_> {
 
         let own: Vec<&str> = paths.iter().copied().filter(|path| is_allowed(path, &partition.settings.allowed_prefixes)).collect();
         let declared: Vec<String> =
-            own.iter().filter(|path| layout.is_some_and(|layout| layout.declared(path).is_some())).map(ToString::to_string).collect();
+            own.iter().filter(|path| layout.is_some_and(|layout| layout.needs(path))).map(ToString::to_string).collect();
         self.contents.read_texts(head, &declared).await?;
 
         let accesses = partition.settings.access_layout();
         let places = accesses.places();
         let mut outlines: BTreeMap<String, Option<Outline>> = own.iter().map(|path| ((*path).to_owned(), None)).collect();
         for path in declared.into_iter().filter(|path| self.contents.has(head, path)) {
-            let declared = layout.and_then(|layout| layout.declared(&path));
-            let format = declared.as_ref().and_then(|declared| declared.format);
+            let format = layout.and_then(|layout| layout.format_of(&path));
             let file = self.contents.text(head, &path).map(|text| File::new(&path, text, &places, &partition.settings.secrets, format));
-            let outline = file.map_or_else(Outline::unknown, |file| Outline::of(&file, declared.as_ref()));
+            let outline = file.map_or_else(Outline::unknown, |file| Outline::of(&file, layout));
             outlines.insert(path, Some(outline));
         }
 

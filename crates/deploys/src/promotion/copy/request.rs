@@ -2,11 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use api::doubts::Code;
 use edits::Edit;
 use model::request::FileEdit;
 use serde_json::json;
 
 use super::{Plan, Planner, is_same_place};
+use crate::doubts::other_uses;
 use crate::promotion::aliases::{self, FileEdits};
 use crate::promotion::copied::{Copied, is_same_key};
 use crate::promotion::pairs::Service;
@@ -21,7 +23,8 @@ impl Planner<'_> {
         }
         let locks = locks::copies(&plan.values, self.files, self.direction)?;
         plan.values.extend(locks);
-        plan.left.extend(locks::behind_ranges(service, &plan.values, self.files, self.direction));
+        let behind_ranges = locks::behind_ranges(service, &plan.values, self.files, self.direction);
+        plan.doubts.extend(behind_ranges.into_iter().map(|words| Code::StaysBehind.because(words)));
 
         let mut by_path = BTreeMap::<String, Vec<Edit>>::new();
         for FileEdit { path, edit } in plan.values.iter().map(Copied::edit) {
@@ -54,6 +57,8 @@ impl Planner<'_> {
         let must_change = plan.values.iter().filter(is_written).any(|one| one.underway.is_none() && !one.stays());
         let trial = Trial { edits: written.clone(), must_change };
         plan.edits.extend(written.iter().map(|edit| FileEdit { path: path.to_owned(), edit: edit.clone() }));
+        let edits = Vec::from_iter(&written);
+        plan.splits_image |= !other_uses(file, &edits, &edits).is_empty();
 
         if repeated.is_empty() && !(self.anchors && file.has_aliases()) {
             plan.trials.insert(path.to_owned(), trial);

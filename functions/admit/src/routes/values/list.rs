@@ -6,6 +6,7 @@ use std::ops::Range;
 use adapters::Request;
 use api::deploys::{Environment, FileKey, PresentValue, ROWS_MAX, ValuePage, ValueRow};
 use deploys::table::{Cell, Line};
+use model::decide::values::changed::Landed;
 use model::decide::values::stages::without_region;
 use model::rules::rights::{About, Act};
 use pipeline::service_layouts::ServiceLayouts;
@@ -117,6 +118,12 @@ impl<'d> Draft<'d> {
         drafts
     }
 
+    /// The files that can override its values.
+    fn later_files(&self) -> Vec<&'d str> {
+        let table = &self.of.table;
+        self.cells.iter().copied().flat_map(|cell| cell.chain.after(&table.key(cell).path)).map(String::as_str).collect()
+    }
+
     /// The file and the name of each of its keys.
     fn names(&self) -> Vec<(&'d str, &'d str)> {
         let keys = &self.of.table.known.keys;
@@ -163,7 +170,9 @@ async fn section(
     for draft in &drafts {
         newest.extend(draft.names().into_iter().filter_map(|(path, key)| present.get(draft.of.branch, path, key)));
     }
-    let open = Open::read(store, &newest).await?;
+    let later_files: Vec<&str> = drafts.iter().flat_map(Draft::later_files).collect();
+    let open = Open::read(store, &newest, &later_files).await?;
+    let first_overrides: Vec<_> = tables.iter().flat_map(|of| of.table.overridden_by(&open.places(sight, &branches, of.branch))).collect();
 
     let mut rows = Vec::new();
     for (position, draft) in (wanted.start..).zip(&drafts) {
@@ -171,7 +180,15 @@ async fn section(
             let key = &draft.of.table.known.keys[number];
             Some(open.shown(&view, &branches, present.get(draft.of.branch, &key.path, &key.name)?))
         };
-        rows.push((position, row(draft, shown)));
+        let overriding = |cell: &Cell| {
+            let key = draft.of.table.key(cell);
+            let Some(inherited) = present.get(draft.of.branch, &key.path, &key.name) else { return Vec::new() };
+            let own = first_overrides.iter().filter(|(other, _)| std::ptr::eq(*other, cell));
+            let in_own_file =
+                own.map(|(_, key)| Landed { path: key.path.clone(), key: key.name.clone(), place: key.place.clone(), ..inherited.clone() });
+            in_own_file.map(|value| open.shown(&view, &branches, &value)).collect()
+        };
+        rows.push((position, row(draft, shown, overriding)));
     }
     rows.retain(|(_, row)| row.values.iter().any(Option::is_some));
 
@@ -196,8 +213,8 @@ fn layout_problems(sight: &Sight<'_>, layouts: &ServiceLayouts, branches: &Branc
     problems.into_values().chain(of_tables).collect()
 }
 
-/// `shown` gives the value of a key of the table.
-fn row(draft: &Draft<'_>, shown: impl Fn(usize) -> Option<PresentValue>) -> ValueRow {
+/// `shown` gives the value of a key of the table. `overriding` gives the open changes that would add an override to a cell.
+fn row(draft: &Draft<'_>, shown: impl Fn(usize) -> Option<PresentValue>, overriding: impl Fn(&Cell) -> Vec<PresentValue>) -> ValueRow {
     let value = |cell: &&Cell| {
         let mut value = PresentValue { is_inherited: cell.is_inherited, ..shown(cell.value.winner)? };
         // A later file has lost its override. A hold or a change of that key still concerns this value.
@@ -205,8 +222,14 @@ fn row(draft: &Draft<'_>, shown: impl Fn(usize) -> Option<PresentValue>) -> Valu
             value.holds.extend(removed.holds);
             value.waiting.extend(removed.waiting);
             value.failed.extend(removed.failed);
-            value.rolled_back_from = removed.rolled_back_from;
+            if cell.empty_tag.is_none() || removed.rolled_back_from.is_some() {
+                value.rolled_back_from = removed.rolled_back_from;
+            }
             value.removed_override = Some(FileKey { path: removed.path, key: removed.key });
+        }
+        for first in overriding(cell) {
+            value.waiting.extend(first.waiting);
+            value.failed.extend(first.failed);
         }
         Some(value)
     };

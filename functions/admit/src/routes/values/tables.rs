@@ -117,7 +117,8 @@ impl OwnKeys {
             !cell.is_inherited && key == cell.value.winner || cell.chain.is_own(&table.known.keys[key].path, environment)
         };
         let mut named_cells = lines.iter().flat_map(|line| &line.cells).filter(|cell| is_named(cell));
-        let has_own_key = named_cells.any(|cell| cell.value.deciding().iter().any(|key| is_own(cell, *key)));
+        let has_own_key =
+            named_cells.any(|cell| cell.value.deciding().iter().any(|key| is_own(cell, *key) && cell.empty_tag != Some(*key)));
 
         let mut own = Self::default();
         let mut others = BTreeSet::new();

@@ -1,16 +1,16 @@
-//! Leaves out the services whose charts have a copy of a dependency in another version.
+//! Gives a doubt to the services whose charts have a copy of a dependency in another version.
 
 use std::collections::BTreeMap;
 
-use deploys::charts::{is_of_dependencies, new_versions};
+use deploys::charts::is_of_dependencies;
 use deploys::promotion::Plan;
-use pipeline::charts::{ChartChange, without_effect};
+use pipeline::charts::{ChartChange, other_copies};
 use pipeline::contents::Text;
 use pipeline::forge::{At, ForgeResult};
 
 use super::reach::Reach;
 
-pub(super) async fn refuse_without_effect(
+pub(super) async fn add_doubts(
     at: At<'_>,
     reach: &Reach<'_>,
     texts: &BTreeMap<String, Text>,
@@ -25,18 +25,12 @@ pub(super) async fn refuse_without_effect(
     for (path, own) in charts {
         let (Some(Ok(before)), Some(partition)) = (texts.get(path), reach.partition_of(path)) else { continue };
         let after = edits::apply(path, Some(before), &[own]).text.unwrap_or_default();
-        changes.push(ChartChange {
-            path,
-            new_versions: new_versions(before, &after),
-            generated_paths: &partition.settings.generated_paths,
-        });
+        changes.push(ChartChange { path, before, after, generated_paths: &partition.settings.generated_paths });
     }
 
-    let reasons = without_effect(at, &changes).await?;
+    let doubts = other_copies(at, &changes).await?;
     for (_, plan) in plans {
-        if let Some(reason) = plan.edits.iter().find_map(|file| reasons.get(&file.path)) {
-            plan.refuse(reason.clone());
-        }
+        plan.doubts.extend(plan.edits.iter().filter_map(|file| doubts.get(&file.path)).flatten().cloned());
     }
     Ok(())
 }

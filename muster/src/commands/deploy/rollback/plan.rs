@@ -4,21 +4,22 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use api::deploys::{self, ChangedValue, TriedRollback};
+use api::doubts::{self, Doubt};
 use api::ops::orders::TryRollback;
 use api::values::{NoValue, RefusedValue};
+use model::request::exact_json;
 use serde::Deserialize;
 use serde_json::json;
 
 use super::Rollback;
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Call, Client};
-use crate::commands::base::options;
 use crate::commands::base::repository::Destination;
-use crate::commands::deploy::assignment;
 use crate::commands::deploy::location::Location;
 use crate::commands::deploy::operands::Reading;
 use crate::commands::deploy::past::Parameters;
 use crate::commands::deploy::service::InEnvironment;
+use crate::commands::deploy::{assignment, wrong};
 
 const NEXT_STEP: &str = "Show the values: muster history FILE. Set one yourself: muster set FILE KEY=VALUE --hold";
 /// A slow forge must not delay the hold for long.
@@ -34,7 +35,10 @@ pub(super) async fn checked_plan(
 ) -> Result<(deploys::Rollback, Vec<String>), Failure> {
     let mut plan = fresh_plan(client, rollback, &query, key).await.map_err(with_next_step)?;
     if plan.was_sent {
-        return Ok((plan, vec!["This rollback was sent before with the same --key, so nothing more changes.".to_owned()]));
+        return Ok((
+            as_asked(plan, rollback)?,
+            vec!["This rollback was sent before with the same --key, so nothing more changes.".to_owned()],
+        ));
     }
     let mut trial = tried(client, of_plan(&plan)).await;
     if trial.as_ref().is_ok_and(|trial| trial.rejection.is_some()) {
@@ -63,19 +67,35 @@ pub(super) async fn checked_plan(
         notes.push(format!("To undo them too: muster rollback {}", plan.requests_of_merge.join(" ")));
     }
     match trial {
-        Ok(TriedRollback { rejection: None, later_keys, warnings, .. }) => {
-            rollback.check_newest(&plan, &later_keys, to)?;
-            notes.extend(warnings.iter().map(|warning| format!("Warning: {warning}")));
+        Ok(TriedRollback { doubts, .. }) if !doubts.is_empty() && !rollback.anyway => {
+            let failure = Failure::new(Kind::No, format!("nothing was sent: {}. To accept that, add --anyway", doubts::in_words(&doubts)));
+            let mut answer = failure.to_json();
+            answer["doubts"] = json!(doubts);
+            return Err(failure.with(answer));
         }
-        Ok(TriedRollback { rejection: Some(why), .. }) => {
-            return Err(Failure::new(Kind::No, format!("nothing was sent: {}", options::with_hints(&why))).then(NEXT_STEP));
+        Ok(TriedRollback { rejection: Some(why), doubts, .. }) if doubts.is_empty() => {
+            return Err(Failure::new(Kind::No, format!("nothing was sent: {why}")).then(NEXT_STEP));
+        }
+        Ok(TriedRollback { later_keys, doubts, .. }) => {
+            rollback.check_newest(&plan, &later_keys, to)?;
+            notes.extend(doubts.iter().map(Doubt::as_warning));
         }
         // A commit has changed the file, so the plan may have the wrong values.
         Err(failure) if is_unread(&failure) => return Err(not_sent(&failure)),
         // In an outage of the forge, the hold must still begin.
         Err(failure) => notes.push(format!("Not checked: whether the target branch still has these values ({}).", failure.message())),
     }
-    Ok((plan, notes))
+    Ok((as_asked(plan, rollback)?, notes))
+}
+
+/// Only the change that is sent accepts the doubts. In a trial, a doubt can lead to a better plan, such as one with the lock of a chart.
+fn as_asked(mut plan: deploys::Rollback, rollback: &Rollback) -> Result<deploys::Rollback, Failure> {
+    if rollback.anyway {
+        let mut change = exact_json(&plan.change).map_err(wrong)?;
+        change["anyway"] = json!(true);
+        plan.change = serde_json::to_string(&edits::AsWritten(&change)).unwrap_or_default();
+    }
+    Ok(plan)
 }
 
 /// Lets the server read the newest commits first, and older ones if the history has no earlier value.

@@ -1,5 +1,6 @@
 //! Rolls back several requests in one call, such as those of a promotion. Each lands or fails alone.
 
+use api::doubts::Doubts;
 use api::promotions::{PlannedRequest, PromotedService, State};
 use serde_json::{Value, json};
 
@@ -55,7 +56,7 @@ pub(super) async fn rollback(client: &Client, rollback: Rollback, typed: Vec<Str
         agreed("this rolls back", async || Ok(question)).await?;
     }
 
-    let Rollback { which, dry_run, mut sending, .. } = rollback;
+    let Rollback { which, dry_run, mut sending, release, .. } = rollback;
     sending.wait |= screen.is_terminal() && !screen.is_json();
     let options = Options { subject: None, which, sequence: None, hold: true, overwrite: false, dry_run, sending };
     let mut outcomes: Vec<Outcome<'_>> = planned.iter().zip(failures).map(|(part, failure)| Outcome::new(part, failure)).collect();
@@ -63,7 +64,7 @@ pub(super) async fn rollback(client: &Client, rollback: Rollback, typed: Vec<Str
     if options.sending.wait && !dry_run {
         send_planned::wait(client, &options.sending, &mut outcomes, screen).await?;
     }
-    report(&outcomes, &options, screen)
+    report(&outcomes, &options, release.as_deref(), screen)
 }
 
 /// The rollback of one request, in the form in which a promotion sends its services.
@@ -76,6 +77,7 @@ async fn plan_one(client: &Client, rollback: &Rollback, id: String) -> (Promoted
         reason: None,
         notes: Vec::new(),
         left_behind: 0,
+        doubts: Doubts::new(),
         values: Vec::new(),
         request: None,
     };
@@ -91,7 +93,7 @@ async fn plan_one(client: &Client, rollback: &Rollback, id: String) -> (Promoted
     }
 }
 
-fn report(outcomes: &[Outcome<'_>], options: &Options, screen: &Screen) -> Result<(), Failure> {
+fn report(outcomes: &[Outcome<'_>], options: &Options, release: Option<&str>, screen: &Screen) -> Result<(), Failure> {
     let document = |outcome: &Outcome<'_>| {
         let mut document = json!({ "undoes": outcome.service.service, "values": outcome.service.values, "notes": outcome.service.notes });
         outcome.add_to(&mut document, options);
@@ -107,7 +109,8 @@ fn report(outcomes: &[Outcome<'_>], options: &Options, screen: &Screen) -> Resul
         if options.dry_run {
             screen.say(&format!("Nothing was sent. The command would roll back {counted}."));
         } else if options.sending.wait {
-            screen.say(&format!("\nRolled back {counted}. Holds stop other changes of their keys. List them: muster holds"));
+            let next = release.map_or_else(|| "List them: muster holds".to_owned(), |command| format!("End them: {command}"));
+            screen.say(&format!("\nRolled back {counted}. Holds stop other changes of their keys. {next}"));
         } else {
             good.iter().for_each(|outcome| outcome.tell_admission(screen));
             screen.say("The rollbacks are not done yet. The hold of each stays if its pipeline fails, but ends if it is rejected.");

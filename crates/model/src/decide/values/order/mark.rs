@@ -242,7 +242,7 @@ impl Mark {
     /// Whether the change did not fit its file. A person may repair the file and retry the job, so that commit must not reject the
     /// retry.
     fn is_misfit(&self) -> bool {
-        self.status == Some(OperationStatus::Rejected) && self.code.as_deref() == Some("edit_refused")
+        self.status == Some(OperationStatus::Rejected) && matches!(self.code.as_deref(), Some("edit_refused" | "doubtful"))
     }
 
     /// The age and the head of this change. A retry of build 5 is as old as the first run of build 5.

@@ -1,0 +1,105 @@
+//! Finds the other uses of an image that keep the old tag, such as the init container with the migrations.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use api::doubts::{Code, Doubts};
+use edits::images::{ImageRef, KeyKind};
+use edits::{Action, Edit};
+use model::decide::values::stages::stage;
+use model::request::ChangedPlace;
+
+use crate::deployed::each_version;
+use crate::file::File;
+use crate::leaves::{Leaf, keys_of, text_of};
+use crate::outline::is_set_by_kustomize;
+use crate::versions::whole_value;
+
+/// Other uses that a doubt names.
+const NAMED_MAX: usize = 5;
+
+/// One place with the tag of an image.
+pub(crate) struct Use {
+    place: Edit,
+    tag: String,
+}
+
+impl Use {
+    /// The uses that have the same image and the same tag, in groups of two or more.
+    pub(crate) fn groups(file: &File<'_>) -> Vec<Vec<Self>> {
+        let mut groups = BTreeMap::<_, Vec<Self>>::new();
+        each_version(file.documents().unwrap_or_default(), file.text, None, |leaf, place, _| {
+            if let Some((name, tag)) = image_of(leaf, &place) {
+                groups.entry((name, tag.clone(), stages_of(leaf))).or_default().push(Self { place, tag });
+            }
+        });
+
+        // An alias changes with its anchor.
+        let mut groups: Vec<Vec<Self>> = groups.into_values().filter(|group| group.len() > 1).collect();
+        for group in &mut groups {
+            group.retain(|one| !file.is_repeated(&one.place));
+        }
+        groups
+    }
+
+    fn is_changed_by(&self, edit: &Edit) -> bool {
+        let Action::Set(value) = &edit.action else { return false };
+        let text = text_of(value);
+        let tag = if KeyKind::of_place(&edit.at) == KeyKind::Image { ImageRef::of(&text).tag() } else { text.split('@').next() };
+        tag != Some(self.tag.as_str()) && edits::collide(edit, &self.place)
+    }
+
+    /// The key `image` at the top of a chart's values.
+    fn is_main(&self) -> bool {
+        keys_of(&self.place.at).first() == Some(&"image")
+    }
+
+    /// Other keys with one image may be those of two tenants, or of two environments.
+    fn belongs_to(&self, other: &Self) -> bool {
+        let are_containers = is_set_by_kustomize(&self.place) && is_set_by_kustomize(&other.place);
+        are_containers || self.is_main() != other.is_main()
+    }
+}
+
+/// Its name and its tag.
+fn image_of(leaf: &Leaf<'_>, place: &Edit) -> Option<(String, String)> {
+    if KeyKind::of_place(&place.at) != KeyKind::Tag {
+        return None;
+    }
+    let text = text_of(leaf.value);
+    if whole_value(&place.at).len() < place.at.len() {
+        let image = ImageRef::of(&text);
+        return Some((image.name.to_owned(), image.tag()?.to_owned()));
+    }
+    let name = ["repository", "image"].into_iter().find_map(|key| leaf.holder[key].as_str())?;
+    Some((name.to_owned(), text))
+}
+
+/// The environments that its key, its object or its namespace names.
+fn stages_of(leaf: &Leaf<'_>) -> BTreeSet<&'static str> {
+    let namespace = leaf.root["metadata"]["namespace"].as_str().unwrap_or_default();
+    let names = format!("{} {} {namespace}", edits::place(leaf.at), leaf.object.unwrap_or_default());
+    names.split(|c: char| !c.is_alphanumeric()).filter_map(stage).map(|(_, name)| name).collect()
+}
+
+/// A doubt for each image of which `own` changes only some uses. `file` has the text before them, and `all` each edit that lands with them.
+pub fn other_uses(file: &File<'_>, own: &[&Edit], all: &[&Edit]) -> Doubts {
+    let mut doubts = Doubts::new();
+    let tags = Vec::from_iter(own.iter().filter(|edit| matches!(KeyKind::of_place(&edit.at), KeyKind::Tag | KeyKind::Image)));
+    if tags.is_empty() {
+        return doubts;
+    }
+
+    for group in file.uses() {
+        let Some(changed) = group.iter().find(|one| tags.iter().any(|edit| one.is_changed_by(edit))) else { continue };
+        let staying = group.iter().filter(|other| changed.belongs_to(other) && !all.iter().any(|edit| edits::collide(edit, &other.place)));
+        let keys: Vec<String> = staying.take(NAMED_MAX).map(|other| ChangedPlace(Some(&other.place)).key()).collect();
+        if !keys.is_empty() {
+            doubts.insert(Code::StaysBehind.because(format!(
+                "{} has the same image and tag as {}, which would stay behind; set them together",
+                ChangedPlace(Some(&changed.place)).in_words(file.path),
+                keys.join(", ")
+            )));
+        }
+    }
+    doubts
+}

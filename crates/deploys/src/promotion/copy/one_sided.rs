@@ -1,0 +1,81 @@
+//! Names the values that a promotion does not copy: a version that only one environment has, and a setting.
+
+use api::doubts::Code;
+use model::paths::{SERVICES_FILE, file_name};
+use model::request::FileEdit;
+
+use super::{Plan, Planner};
+use crate::app_version::is_empty;
+use crate::promotion::copied::{Copied, is_same_version, is_set};
+use crate::promotion::files::read_last;
+use crate::promotion::hidden::quoted;
+use crate::promotion::pairs::{Version, Writing};
+use crate::promotion::{Direction, Pair, underway};
+
+impl Planner<'_> {
+    /// An error stops the whole service.
+    pub(super) fn name_one_sided(&self, version: &Version, copied: &Copied, plan: &mut Plan) -> Result<(), String> {
+        let Direction { from, to } = self.direction;
+        let place = copied.shown().file_and_key();
+        if !is_set(&copied.new) {
+            let mut underway = copied.deciding().filter_map(|place| underway::other_value(place, copied, self.open, self.files));
+            let gets = underway.find(is_set).unwrap_or_else(|| copied.old.clone());
+            if !is_set(&gets) {
+                return Ok(());
+            }
+
+            let words = format!("{place} is {} in {to}, and {from} has no such value", quoted(&gets, &copied.pair.to, self.files));
+            plan.doubts.insert(if may_follow_chart(copied) {
+                Code::EmptyTag.because(format!(
+                    "{words}. Without a tag, Helm takes the appVersion of the chart, which Muster reads only if {SERVICES_FILE} \
+                     declares the chart's values.yaml"
+                ))
+            } else {
+                Code::StaysBehind.because(words)
+            });
+            return Ok(());
+        }
+
+        let has_file = self.files.contains_key(copied.pair.to.path.as_str());
+        if let Some((shared, value)) = read_last(&copied.pair.to, &version.sides[1], self.files)
+            && has_file
+            && is_empty(&value)
+        {
+            return Err(format!(
+                "{to} lacks {place}, and probably inherits the empty value of {shared}, which stands for the appVersion of a chart. \
+                 To let Muster add an override, declare both files in {SERVICES_FILE}"
+            ));
+        }
+        match &version.writing {
+            Writing::ProbablyInherited { path, value, layout } if has_file && !is_same_version(value, &copied.new) => {
+                return Err(format!(
+                    "{to} lacks {place}, and probably inherits {} from {path}. To let Muster add an override, declare that in {SERVICES_FILE}:\n{layout}",
+                    quoted(value, &FileEdit { path: path.clone(), edit: copied.pair.to.edit.clone() }, self.files)
+                ));
+            }
+            Writing::ProbablyInherited { path, .. } if has_file => {
+                plan.notes.insert(format!("{to} lacks {place}, and probably inherits the same from {path}."));
+            }
+            Writing::ProbablyInherited { .. } | Writing::InPlace | Writing::Layered(_) => {
+                plan.doubts.insert(Code::StaysBehind.because(format!("{to} lacks {place}")));
+            }
+        }
+        Ok(())
+    }
+
+    /// A note, because the environments may differ in a setting.
+    pub(super) fn differing_setting(&self, pair: &Pair) -> Option<String> {
+        let setting = Copied::read(pair.clone(), self.files).ok()?;
+        let differs = is_set(&setting.old) && !setting.stays();
+        differs.then(|| {
+            format!("{} is a setting, and no version of an image or a chart. It stays in {}.", setting.shown().key, self.direction.to)
+        })
+    }
+}
+
+/// Whether the source has an empty tag, or lacks the tag that `helm create` leaves empty.
+fn may_follow_chart(copied: &Copied) -> bool {
+    let FileEdit { path, edit } = &copied.pair.from;
+    let is_main_tag = edits::place(&edit.at) == "image.tag" && file_name(path).starts_with("values");
+    is_main_tag || is_empty(&copied.new) && edits::images::is_image_tag(&edit.at)
+}

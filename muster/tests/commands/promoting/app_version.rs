@@ -1,0 +1,159 @@
+//! An empty tag stands for `appVersion`. Real Helm makes each chart by `helm create`, and judges the results.
+
+use model::paths::SERVICES_FILE;
+
+use super::Shop;
+use super::rendered::{check_out, run_tool};
+
+const CHART: &str = "apps/shop/Chart.yaml";
+const STAGING: &str = "apps/shop/values-staging.yaml";
+const PROD: &str = "apps/shop/values-prod.yaml";
+const ENTRY: &str = "- files: ['apps/{service}/values.yaml', 'apps/{service}/values-{environment}.yaml']";
+const NO_TAG: &str = "replicaCount: 2\n";
+const EMPTY_TAG: &str = "image:\n  tag: \"\"\n";
+
+fn tag(version: &str) -> String {
+    format!("image:\n  tag: {version}\n")
+}
+
+/// The files that `helm template` needs of a new chart in this folder.
+fn created(folder: &str, app_version: &str) -> Vec<(String, String)> {
+    let made = tempfile::tempdir().expect("a folder");
+    run_tool(made.path(), "helm create shop");
+    let file = |name: &str| {
+        let text = std::fs::read_to_string(made.path().join("shop").join(name)).expect("a file");
+        (format!("{folder}/{name}"), text.replace("appVersion: \"1.16.0\"", &format!("appVersion: \"{app_version}\"")))
+    };
+    Vec::from(["Chart.yaml", "values.yaml", "templates/_helpers.tpl", "templates/deployment.yaml"].map(file))
+}
+
+impl Shop {
+    async fn with_created(entry: Option<&str>, mut files: Vec<(String, String)>, own: &[(&str, &str)]) -> Self {
+        files.extend(entry.map(|entry| (SERVICES_FILE.to_owned(), format!("environments: [staging, prod]\nservices:\n{entry}\n"))));
+        let mut all = Vec::from_iter(files.iter().map(|(path, text)| (path.as_str(), text.as_str())));
+        all.extend(own);
+
+        let shop = Self::new(&[]).await;
+        shop.commit(&all).await;
+        shop.expect("olga", "adopt -m chart", 0, "").await;
+        shop
+    }
+
+    async fn following(app_version: &str, staging: &str, production: &str) -> Self {
+        Self::with_created(Some(ENTRY), created("apps/shop", app_version), &[(STAGING, staging), (PROD, production)]).await
+    }
+
+    async fn set_app_version(&self, version: &str, code: i32) {
+        self.expect("olga", &format!("set {CHART} appVersion={version} --wait"), code, "").await;
+    }
+
+    /// The tag that Helm renders with these arguments.
+    fn renders(&self, arguments: &str) -> String {
+        let rendered = run_tool(check_out(self).path(), &format!("helm template {arguments}"));
+        rendered.split_once("image: \"nginx:").and_then(|(_, rest)| rest.split('"').next()).expect("an image").to_owned()
+    }
+
+    fn runs_in(&self, environment: &str) -> String {
+        self.renders(&format!("apps/shop -f apps/shop/values-{environment}.yaml"))
+    }
+}
+
+#[tokio::test]
+async fn a_rollback_writes_and_holds_the_app_version_that_ran() {
+    for production in [NO_TAG, EMPTY_TAG] {
+        let shop = Shop::following("1.1.0", &tag("1.2.0"), production).await;
+        let listed = shop.expect("olga", "deploys", 0, &format!("shop\tprod\t1.1.0\t{CHART}\tappVersion")).await;
+        assert_eq!(listed.out.lines().count(), 2, "{listed:?}");
+
+        shop.promote("olga", "shop --yes --wait", 0, "image.tag 1.1.0 → 1.2.0").await;
+        assert_eq!(shop.runs_in("prod"), "1.2.0");
+        shop.set_app_version("1.3.0", 0).await;
+
+        shop.expect("olga", "rollback shop --env prod --yes --wait", 0, "image.tag 1.2.0 → 1.1.0").await;
+        shop.set_app_version("1.2.0", 0).await;
+        assert_eq!(shop.runs_in("prod"), "1.1.0");
+        shop.expect("olga", "rollback shop --env prod --yes", 4, "no earlier value").await;
+    }
+}
+
+#[tokio::test]
+async fn the_first_promotion_passes_the_app_version_of_a_new_chart() {
+    for production in [NO_TAG, EMPTY_TAG] {
+        let shop = Shop::following("1.16.0", &tag("0.2.0"), production).await;
+        shop.promote("olga", "--all --yes --wait", 0, "Promoted 1 service").await;
+        assert_eq!(shop.runs_in("prod"), "0.2.0");
+    }
+}
+
+#[tokio::test]
+async fn a_source_that_follows_the_chart_is_promoted_rolled_back_and_held() {
+    for staging in [NO_TAG, EMPTY_TAG] {
+        let shop = Shop::following("1.4.0", staging, &tag("1.4.0")).await;
+        shop.promote("olga", "shop --yes", 0, "prod has the versions of staging already").await;
+        shop.set_app_version("1.5.0", 0).await;
+
+        shop.promote("olga", "shop --yes --wait", 0, "image.tag 1.4.0 → 1.5.0").await;
+        shop.expect("olga", "rollback shop --env staging --yes --wait", 0, "appVersion 1.5.0 → 1.4.0").await;
+        shop.expect("olga", &format!("set {STAGING} image.tag=1.4.0 --create --wait"), 8, "staging gets a held value").await;
+        shop.expect("olga", &format!("set {PROD} image.tag=1.6.0 --wait"), 0, "").await;
+        assert_eq!([shop.runs_in("staging"), shop.runs_in("prod")], ["1.4.0", "1.6.0"]);
+    }
+}
+
+#[tokio::test]
+async fn a_held_empty_tag_protects_the_app_version() {
+    let shop = Shop::following("1.1.0", &tag("1.2.0"), &tag("1.2.0")).await;
+    shop.expect("olga", &format!("set {PROD} image.tag- --hold --wait"), 0, "").await;
+    shop.set_app_version("1.2.0", 8).await;
+    assert_eq!(shop.runs_in("prod"), "1.1.0");
+}
+
+#[tokio::test]
+async fn environments_with_their_own_charts_keep_their_empty_tags() {
+    let files = [created("apps/shop/staging", "2.0.0"), created("apps/shop/prod", "1.0.0")].concat();
+    let shop = Shop::with_created(Some("- files: 'apps/{service}/{environment}/values.yaml'"), files, &[]).await;
+
+    let promoted = shop.promote("olga", "shop --yes --wait", 0, "prod/Chart.yaml appVersion 1.0.0 → 2.0.0").await;
+    assert!(shop.renders("apps/shop/prod") == "2.0.0" && !promoted.err.contains("image.tag"), "{promoted:?}");
+    shop.expect("olga", "rollback shop --env prod --yes --wait", 0, "2.0.0 → 1.0.0").await;
+    assert_eq!(shop.renders("apps/shop/prod"), "1.0.0");
+}
+
+#[tokio::test]
+async fn a_chart_elsewhere_in_the_folder_of_the_service_counts_too() {
+    let own = [(STAGING, EMPTY_TAG), (PROD, "image: {tag: 1.0.0}\n")];
+    let shop =
+        Shop::with_created(Some("- files: 'apps/{service}/values-{environment}.yaml'"), created("apps/shop/chart", "2.0.0"), &own).await;
+    shop.promote("olga", "shop --yes --wait", 0, "1.0.0 → 2.0.0").await;
+    assert_eq!(shop.renders(&format!("apps/shop/chart -f {PROD}")), "2.0.0");
+}
+
+#[tokio::test]
+async fn without_the_chart_an_empty_tag_is_neither_promoted_nor_restored() {
+    for earlier in [NO_TAG, EMPTY_TAG] {
+        let shop = Shop::with_created(None, created("apps/shop", "1.1.0"), &[(STAGING, earlier), (PROD, earlier)]).await;
+        for (path, version) in [(STAGING, "1.2.0"), (PROD, "1.2.0")] {
+            shop.expect("olga", &format!("set {path} image.tag={version} --create --wait"), 0, "").await;
+        }
+        shop.expect("olga", &format!("rollback {PROD} --yes --wait"), 1, "appVersion").await;
+        assert_eq!(shop.runs_in("prod"), "1.2.0");
+
+        shop.commit(&[(STAGING, earlier)]).await;
+        shop.promote("olga", "--all --yes", 1, "Helm takes the appVersion of the chart").await;
+
+        shop.commit(&[(STAGING, &tag("1.3.0")), (PROD, earlier)]).await;
+        let (code, said) = if earlier == NO_TAG { (1, "declare both files in muster-services.yaml") } else { (0, "Promoted 1 service") };
+        shop.promote("olga", "--all --yes --wait", code, said).await;
+    }
+}
+
+#[tokio::test]
+async fn a_broken_chart_and_a_subchart_give_an_empty_tag_no_version() {
+    let shop = Shop::following("1.5.0", NO_TAG, &tag("1.4.0")).await;
+    shop.commit(&[(CHART, "name: shop\nappVersion: [1.5.0\n")]).await;
+    shop.promote("olga", "shop --yes --anyway", 1, &format!("the appVersion of {CHART}, which Muster cannot read")).await;
+
+    let umbrella = "name: shop\nappVersion: 1.5.0\ndependencies: [{name: db, version: 1.0.0}]\n";
+    shop.commit(&[(CHART, umbrella), (STAGING, "db: {image: {tag: ''}}\n"), (PROD, "db: {image: {tag: 9.0.0}}\n")]).await;
+    shop.promote("olga", "shop --yes", 1, "db.image.tag is 9.0.0 in prod, and staging has no such value").await;
+}

@@ -1,0 +1,124 @@
+//! A change that would have no effect, or half an effect, needs `--anyway`.
+
+use serde_json::json;
+
+use super::{Shop, path};
+
+#[tokio::test]
+async fn an_image_that_would_stay_behind_stops_only_its_service() {
+    let shop = Shop::new(&[
+        ("staging/till", "image: {tag: v2}\nworker: {image: {tag: v2}}\n"),
+        ("prod/till", "image: {tag: v1}\n"),
+        ("staging/mail", "imageTag: v5\n"),
+        ("prod/mail", "imageTag: v4\n"),
+    ])
+    .await;
+
+    let done = shop.promote("olga", "--all --yes --wait --json", 1, "worker.image.tag. To accept that, add --anyway").await.json();
+    let till = &done["services"][1];
+    assert_eq!(json!([till["state"], till["doubts"][0]["code"], till["request"]]), json!(["doubtful", "stays_behind", null]));
+    assert_eq!([shop.text("prod/till"), shop.text("prod/mail")], ["image: {tag: v1}", "imageTag: v5"]);
+
+    shop.promote("olga", "till --yes --wait --anyway", 0, "Warning: prod lacks envs/prod/till/values.yaml worker.image.tag.").await;
+    assert_eq!(shop.text("prod/till"), "image: {tag: v2}");
+}
+
+#[tokio::test]
+async fn a_part_without_a_version_and_a_new_service_are_no_doubt() {
+    let entries = "- files: 'apps/{service}/{environment}.yaml'\n- files: 'apps/{service}/scaling/{environment}.yaml'\n\
+                   - files: 'envs/{environment}/kustomization.yaml'";
+    let files = [
+        ("apps/cart/ENV.yaml", "imageTag: VERSION\n"),
+        ("apps/cart/scaling/prod.yaml", "replicas: 9\n"),
+        ("envs/staging/kustomization.yaml", "images: [{name: mail, newTag: 2.0.0}, {name: new, newTag: 0.1.0}]\n"),
+        ("envs/prod/kustomization.yaml", "images: [{name: mail, newTag: 1.0.0}]\n"),
+    ];
+    let shop = Shop::with_entries(entries, &files).await;
+    shop.promote("olga", "--all --yes --wait", 0, "Promoted 2 services").await;
+}
+
+#[tokio::test]
+async fn each_command_stops_if_flux_writes_the_value_too() {
+    let marked = |tag: &str| format!("imageTag: {tag} # {{\"$imagepolicy\": \"apps:cart:tag\"}}");
+    let shop = Shop::new(&[("staging/cart", "imageTag: v2\n"), ("prod/cart", &marked("v1"))]).await;
+    let cause = "Flux also writes envs/prod/cart/values.yaml imageTag";
+
+    shop.expect("olga", &format!("set {} imageTag=v3 --wait", path("prod/cart")), 1, cause).await;
+    shop.promote("olga", "cart --yes", 1, cause).await;
+    shop.promote("olga", "cart --yes --wait --anyway", 0, cause).await;
+
+    let refused = shop.expect("olga", "rollback cart --env prod --yes --json", 1, cause).await.json();
+    assert_eq!((refused["doubts"][0]["code"].as_str(), shop.text("prod/cart")), (Some("overwritten"), marked("v2")));
+    for _ in 0..2 {
+        shop.expect("olga", "rollback cart --env prod --yes --wait --anyway --key incident-7", 0, "").await;
+        assert_eq!(shop.text("prod/cart"), marked("v1"));
+    }
+}
+
+fn release(name: &str, spec: &str) -> String {
+    format!("kind: HelmRelease\nmetadata: {{name: {name}}}\nspec: {{chart: {{spec: {{{spec}}}}}}}\n")
+}
+
+const PATCHED: &str = "- files: ['apps/{service}/base/release.yaml', 'apps/{service}/{environment}/patch.yaml']";
+
+#[tokio::test]
+async fn a_patch_with_another_name_than_its_target_is_named_with_that_object() {
+    let texts = [release("news", "version: 1.4.0"), release("uat-news", "version: 1.5.0"), release("news", "version: 1.3.0")];
+    let paths = ["apps/news/base/release.yaml", "apps/news/staging/patch.yaml", "apps/news/prod/patch.yaml"];
+    let shop = Shop::with_entries(PATCHED, &Vec::from_iter(paths.into_iter().zip(texts.iter().map(String::as_str)))).await;
+    let cause = "staging has HelmRelease/uat-news in apps/news/staging/patch.yaml, and HelmRelease/news in apps/news/base/release.yaml";
+    shop.promote("olga", "news --yes", 1, cause).await;
+
+    shop.commit(&[(paths[1], &release("news", "version: 1.5.0"))]).await;
+    shop.promote("olga", "news --yes --wait", 0, "1.3.0 → 1.5.0").await;
+}
+
+#[tokio::test]
+async fn a_version_that_flux_ignores_is_not_promoted() {
+    let [from_git, from_registry] = ["GitRepository", "HelmRepository"].map(|kind| release("app", &format!("sourceRef: {{kind: {kind}}}")));
+    let patch = release("app", "version: VERSION");
+    let files = [
+        ("apps/git/base/release.yaml", from_git.as_str()),
+        ("apps/git/ENV/patch.yaml", patch.as_str()),
+        ("apps/plain/base/release.yaml", from_registry.as_str()),
+        ("apps/plain/ENV/patch.yaml", patch.as_str()),
+        ("apps/range/ENV/patch.yaml", "kind: OCIRepository\nspec: {ref: {tag: VERSION, semver: '>=1.0.0'}}\n"),
+    ];
+    let shop = Shop::with_entries(PATCHED, &files).await;
+
+    let done = shop.promote("olga", "--all --yes --wait --json", 1, "").await.json();
+    let services = done["services"].as_array().expect("a list").iter();
+    let results = Vec::from_iter(services.map(|one| json!([one["service"], one["doubts"][0]["code"], one["merged"]["status"]])));
+    assert_eq!(json!(results), json!([["git", "ignored_field", null], ["plain", null, "MERGED"], ["range", "ignored_field", null]]));
+}
+
+#[tokio::test]
+async fn set_names_the_init_container_that_would_keep_the_old_image() {
+    let pod = |init: &str, main: &str| {
+        format!("initContainers: [{{name: migrate, image: 'r/api:{init}'}}]\ncontainers: [{{name: api, image: 'r/api:{main}'}}]")
+    };
+    let shop = Shop::new(&[("staging/api", &pod("v1", "v1")), ("prod/api", &pod("v2", "v2"))]).await;
+    let set = |words: &str| format!("set {} containers[name=api].image.|tag={words} --wait", path("staging/api"));
+
+    shop.expect("olga", &set("v2"), 1, "initContainers[name=migrate].image.|tag, which would stay behind").await;
+    assert_eq!(shop.text("staging/api"), pod("v1", "v1"));
+    shop.expect("olga", &set("v2 initContainers[name=migrate].image.|tag=v2"), 0, "").await;
+    shop.expect("olga", &set("v3 --anyway"), 0, "").await;
+
+    // The source has both tags, so a promotion needs no option.
+    shop.promote("olga", "api --yes --wait", 0, "Promoted 1 service").await;
+    assert_eq!(shop.text("prod/api"), pod("v2", "v3"));
+}
+
+#[tokio::test]
+async fn two_releases_of_one_chart_are_shown_and_promoted() {
+    let charts =
+        "helmCharts:\n- {name: board, releaseName: red, version: VERSION}\n- {name: board, releaseName: blue, version: 1VERSION}\n";
+    let entry = "- files: 'apps/{service}/{environment}/kustomization.yaml'";
+    let shop = Shop::with_entries(entry, &[("apps/board/ENV/kustomization.yaml", charts)]).await;
+    assert_eq!(shop.expect("olga", "deploys", 0, "helmCharts[releaseName=blue].version").await.out.lines().count(), 4);
+
+    shop.promote("olga", "board --yes --wait", 0, "").await;
+    let promoted = shop.journey.file_on_main("apps/board/prod/kustomization.yaml").expect("a file");
+    assert_eq!(promoted, charts.replace("VERSION", "2.0.0").trim_end());
+}

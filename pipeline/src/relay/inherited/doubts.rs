@@ -1,0 +1,197 @@
+//! Rejects the changes whose values an environment may not get, unless their senders have accepted that.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use api::doubts::{Doubts, rejection};
+use deploys::charts::{broken_lock, dependency_list, is_of_dependencies};
+use deploys::doubts::{self, charts_around, clears_tag, empty_tag, has_digest, other_uses};
+use deploys::file::File;
+use deploys::file_names::{is_chart, lock_of};
+use deploys::inheritance::{Texts, results};
+use edits::Edit;
+use model::decide::claim::render::{Expelled, Members, Rendered};
+use model::decide::values::{Kept, values_of};
+use model::files::BaseFiles;
+use model::paths::is_generated;
+use model::request::FileEdit;
+use shared::read::partitions::partition;
+
+use super::{Member, texts_after, texts_at};
+use crate::charts::{ChartChange, other_copies};
+use crate::contents::file_ids;
+use crate::forge::At;
+use crate::relay::{DraftScope, EffectError, Relay};
+use crate::service_layouts::ServiceLayouts;
+
+/// A file that the members edit.
+struct Edited<'e> {
+    before: File<'e>,
+    after: File<'e>,
+    /// Of all members.
+    edits: Vec<&'e Edit>,
+}
+
+/// The members of one rendering. A usual change needs only its files, and costs no call of the forge.
+struct Check<'c> {
+    relay: &'c Relay,
+    scope: &'c DraftScope<'c>,
+    head: At<'c>,
+    base: &'c BaseFiles,
+}
+
+/// What the files of the rendering show about one member.
+struct Found<'f> {
+    member: &'f Member,
+    doubts: Doubts,
+    /// Of a rollback: the tags that it leaves without a value and without a digest.
+    cleared: Vec<&'f FileEdit>,
+}
+
+fn text<'t>(texts: &'t Texts, path: &str) -> Option<&'t str> {
+    texts.get(path)?.as_deref().ok()
+}
+
+impl Relay {
+    /// The doubts of each member that has some, also if it has accepted them.
+    ///
+    /// # Errors
+    /// If the database or the forge does not answer.
+    pub async fn doubts<'m>(
+        &self,
+        scope: &DraftScope<'_>,
+        head: &str,
+        members: &'m Members,
+        (base, rendered): (&BaseFiles, &Rendered),
+    ) -> Result<Vec<(&'m Member, Doubts)>, EffectError> {
+        let check = Check { relay: self, scope, head: scope.project.at(&*self.forge, head), base };
+        let mut all = Vec::new();
+        for Found { member, mut doubts, cleared } in check.in_files(members, rendered) {
+            doubts.extend(Box::pin(check.of_charts(member)).await?);
+            doubts.extend(Box::pin(check.of_cleared_tags(member, &cleared)).await?);
+            if !doubts.is_empty() {
+                all.push((member, doubts));
+            }
+        }
+        Ok(all)
+    }
+
+    pub(in crate::relay) async fn doubtful(
+        &self,
+        scope: &DraftScope<'_>,
+        head: &str,
+        members: &Members,
+        rendering: (&BaseFiles, &Rendered),
+    ) -> Result<Vec<Expelled>, EffectError> {
+        let mut refused = Vec::new();
+        for ((operation, change), doubts) in self.doubts(scope, head, members, rendering).await? {
+            if !change.accepts_doubts() {
+                refused.push(Expelled { operation: operation.clone(), code: "doubtful", reason: rejection(&doubts) });
+            }
+        }
+        Ok(refused)
+    }
+}
+
+impl Check<'_> {
+    fn in_files<'m>(&self, members: &'m Members, rendered: &Rendered) -> Vec<Found<'m>> {
+        let expelled: BTreeSet<_> = rendered.expelled.iter().map(|gone| &gone.operation).collect();
+        let landing: Vec<&Member> = members.iter().filter(|(id, change)| change.sets_values() && !expelled.contains(id)).collect();
+        let written: BTreeMap<&str, Option<&str>> =
+            rendered.files.iter().map(|file| (file.path.as_str(), file.content.as_deref())).collect();
+
+        let mut files = BTreeMap::<&str, Edited<'_>>::new();
+        for FileEdit { path, edit } in landing.iter().flat_map(|(_, change)| change.edits()) {
+            let read = || {
+                let before = self.base.get(path).and_then(|file| file.text.as_ref()?.as_deref().ok());
+                let after = written.get(path.as_str()).copied().unwrap_or(before);
+                let [before, after] = [before, after]
+                    .map(|text| File::new(path, text.unwrap_or_default(), self.scope.places, self.scope.secrets, edit.format));
+                Edited { before, after, edits: Vec::new() }
+            };
+            files.entry(path).or_insert_with(read).edits.push(edit);
+        }
+
+        let mut found = Vec::new();
+        for member in landing {
+            let change = &member.1;
+            let mut doubts = Doubts::new();
+            let mut own = BTreeMap::<&str, Vec<&Edit>>::new();
+            change.edits().iter().for_each(|file| own.entry(&file.path).or_default().push(&file.edit));
+            for (path, own) in own {
+                let Edited { before, after, edits } = &files[path];
+                doubts.extend(doubts::of_edits(after, &own));
+                // A rollback returns to a state that has run.
+                if !change.is_rollback() {
+                    doubts.extend(other_uses(before, &own, edits));
+                }
+            }
+
+            let is_cleared = |file: &&FileEdit| clears_tag(&file.edit) && !has_digest(&files[file.path.as_str()].after, &file.edit);
+            let cleared = if change.is_rollback() { change.edits().iter().filter(is_cleared).collect() } else { Vec::new() };
+            found.push(Found { member, doubts, cleared });
+        }
+        found
+    }
+
+    async fn of_charts(&self, member: &Member) -> Result<Doubts, EffectError> {
+        let mut doubts = Doubts::new();
+        let charts: BTreeSet<&String> = member.1.edits().iter().filter(|file| is_of_dependencies(file)).map(|file| &file.path).collect();
+        if charts.is_empty() {
+            return Ok(doubts);
+        }
+
+        let paths = charts.iter().flat_map(|chart| lock_of(chart).into_iter().chain([(*chart).clone()])).collect();
+        let before = texts_at(self.head, &paths).await?;
+        let Some(after) = texts_after(member, self.base, &before) else { return Ok(doubts) };
+        let generated =
+            partition(&self.relay.store, self.scope.partition).await?.map(|own| own.settings.generated_paths).unwrap_or_default();
+
+        let mut changes = Vec::new();
+        for chart in charts {
+            let (Some(old), Some(new), Some(lock)) = (text(&before, chart), text(&after, chart), lock_of(chart)) else { continue };
+            if dependency_list(old) == dependency_list(new) {
+                continue;
+            }
+            changes.push(ChartChange { path: chart, before: old, after: new.to_owned(), generated_paths: &generated });
+            if !is_generated(&lock, &generated) {
+                doubts.extend(broken_lock(chart, [old, new], [text(&before, &lock), text(&after, &lock)]));
+            }
+        }
+        doubts.extend(other_copies(self.head, &changes).await?.into_values().flatten());
+        Ok(doubts)
+    }
+
+    async fn of_cleared_tags(&self, member: &Member, cleared: &[&FileEdit]) -> Result<Doubts, EffectError> {
+        let mut doubts = Doubts::new();
+        if cleared.is_empty() {
+            return Ok(doubts);
+        }
+
+        let store = &self.relay.store;
+        let layouts = ServiceLayouts::read(store).await?;
+        let paths: BTreeSet<&str> = cleared.iter().map(|file| file.path.as_str()).collect();
+        let readers = match layouts.stored(self.scope.partition.as_str()) {
+            Some(layout) => layout.readers(store, &paths).await?,
+            None => None,
+        };
+        let mut has_declared_chart = false;
+        let mut table = None;
+        if let Some(mut readers) = readers {
+            has_declared_chart = readers.paths.iter().any(|path| is_chart(path));
+            cleared.iter().for_each(|file| readers.add_key(&file.path, &file.edit));
+            let after = texts_after(member, self.base, &texts_at(self.head, &readers.paths).await?);
+            table = after.map(|texts| readers.table(&texts, self.scope.places, self.scope.secrets));
+        }
+
+        for file in cleared {
+            let mut gets = table.as_ref().map(|table| results(table, file)).unwrap_or_default();
+            if gets.is_empty() {
+                gets.push(values_of(&file.edit).1);
+            }
+            let may_have_chart = !has_declared_chart && gets.contains(&Kept::Missing);
+            let has_chart = has_declared_chart || may_have_chart && !file_ids(self.head, &charts_around(&file.path)).await?.is_empty();
+            doubts.extend(empty_tag(file, &gets, has_chart));
+        }
+        Ok(doubts)
+    }
+}
