@@ -94,7 +94,11 @@ async fn with_places_nothing_is_skipped_silently_and_an_offboard_leaves_no_entry
 
     push(&journey, "teams/core.yaml", Some("members: [ben\n")).await;
     let refused = server.run(&["offboard", "ben", "-m", "left"]).await;
-    assert!(refused.out.contains("REJECTED\tcore\tteams/core.yaml") && !refused.out.contains("edit_refused"), "{refused:?}");
+    assert!(
+        refused.out.contains("REJECTED\tcore\tan edit of the request cannot be applied to its file: teams/core.yaml")
+            && !refused.out.contains("edit_refused"),
+        "{refused:?}"
+    );
 }
 
 #[tokio::test]

@@ -174,7 +174,8 @@ async fn a_rollback_that_is_sent_twice_leaves_nothing_to_correct() {
     shop.expect("olga", &format!("watch {first}"), 7, "").await;
     assert_eq!(shop.text("prod/cart"), "imageTag: v1");
     shop.expect("olga", &format!("show {first}"), 0, "You need not do anything").await;
-    shop.expect("olga", &format!("show {first} --json"), 0, "nothing: each of its places has the same value or a later one").await;
+    shop.expect("olga", &format!("show {first} --json"), 0, "You need not do anything: each of its keys has the same value or a later one")
+        .await;
 }
 
 #[tokio::test]

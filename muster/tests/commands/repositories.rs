@@ -71,7 +71,7 @@ async fn each_command_for_files_acts_on_the_repository_of_its_checkout() {
     assert_eq!(two.inside(&format!("{set} --wait --json"), 0, "MERGED").await.json()["repository"], SECOND);
     assert_eq!(two.journey.file_on_main(SHOP).as_deref(), Some("tag: v2"));
     two.outside(&format!("{set} --repo {SECOND}"), 0, "requested before").await;
-    two.outside(&format!("{set} --repo {FIRST}"), 1, "this --key").await;
+    two.outside(&format!("{set} --repo {FIRST}"), 1, "a new key (command line: --key)").await;
 
     let id = two.inside("history apps/shop.yaml --json", 0, SECOND).await.json()[0]["operation_id"].as_str().expect("an id").to_owned();
     two.outside(&format!("why {id}"), 0, "Repository: acme/access").await;
