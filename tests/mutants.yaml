@@ -5733,6 +5733,13 @@
   replacement: "suffix.ends(*token) || true"
   killers: [operate::costly::restores::two_installations_share_a_branch_without_an_alarm]
 
+- id: R-early-end-counts
+  what: "a rejected early end of a temporary role does not count against its return at the expiry"
+  file: shared/src/transactions/settle/members.rs
+  text: "!end.member.has_requester"
+  replacement: "(end.member.has_requester || true)"
+  killers: [scenarios::rights::temporary_roles::rejected_early_ends_do_not_cost_the_permanent_role_at_the_expiry]
+
 - id: R-end-role-senders
   what: "an extension does not let its sender end the temporary role that another caller has given"
   file: shared/src/read/access/access_list/grants.rs

@@ -9,7 +9,7 @@ import { capitalized, PROPOSAL_STATES, REQUEST_STATES } from "muster/words.js";
  * A request or a proposal that an action has made, or has withdrawn.
  * @typedef {{name: string, operation_id?: string | null, proposal_id?: string, isWithdrawal?: boolean}} Sent
  */
-/** @typedef {Sent & {state?: string, colour?: string}} Followed it has a colour from its end on */
+/** @typedef {Sent & {state?: string, colour?: string, mayChange?: boolean}} Followed it has a colour from its end on */
 /** @typedef {{text: string, colour: string, sent?: Followed[], note?: string}} Notice */
 
 /** @type {Notice | null} */
@@ -61,6 +61,9 @@ async function readState(one) {
   const { status, superseded_by, withdraw_requested } = await read(`requests/${one.operation_id}`);
   const [state, colour] = REQUEST_STATES[superseded_by ? "superseded" : status] ?? [status, "none"];
   one.state = state;
+  one.colour = undefined;
+  // Muster tries a failed revoke again.
+  one.mayChange = status === "FAILED";
   if (status === "WAITING" || status === "IN_BATCH" || (status === "FAILED" && withdraw_requested)) return;
   if (one.isWithdrawal) one.colour = status === "MERGED" ? "bad" : "good";
   else one.colour = status === "MERGED" && withdraw_requested ? "none" : colour;
@@ -70,7 +73,7 @@ async function readState(one) {
 export async function readNotice() {
   const notice = shown;
   try {
-    await Promise.all((notice?.sent ?? []).filter((one) => !one.colour).map(readState));
+    await Promise.all((notice?.sent ?? []).filter((one) => !one.colour || one.mayChange).map(readState));
   } catch (error) {
     if (!(error instanceof Refusal) || error.status !== 404) throw error;
     if (shown === notice) shown = null;

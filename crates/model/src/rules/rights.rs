@@ -42,10 +42,12 @@ impl<'c> Rights<'c> {
     fn is_excluded(&self, act: Act, about: &About<'_>) -> bool {
         match act {
             Act::DecideProposal => self.identity.kind != Kind::SignedIn || self.is_party(about),
-            Act::EndRole => self.has(Role::Subject, about) && !self.has(Role::Sender, about),
+            Act::EndRole if self.has(Role::Subject, about) && !self.has(Role::Sender, about) => true,
             Act::Review => about.review.is_none_or(|parties| parties.caller_is_subject),
             // The present file may have taken the right away.
-            Act::ReadValue | Act::EndHold => !self.identity.is_operator && self.set_of(about).is_some_and(|set| set.is_stale),
+            Act::ReadValue | Act::EndHold | Act::EndRole => {
+                !self.identity.is_operator && self.set_of(about).is_some_and(|set| set.is_stale)
+            }
             _ => false,
         }
     }

@@ -106,10 +106,11 @@ pub(crate) fn request(sight: &Sight<'_>, mut request: RequestView, mut details: 
     answer
 }
 
-/// The reason for a revoke can be confidential. A caller who only follows it needs its state.
-pub(crate) fn followed_revoke(revoke: &mut RequestAnswer) {
-    revoke.origin = Origin::default();
-    revoke.approval_ref = None;
+/// The reason for the end of an access or a role can be confidential. A caller who only follows the request needs its state.
+pub(crate) fn followed_end(end: &mut RequestAnswer) {
+    end.origin = Origin::default();
+    end.approval_ref = None;
+    end.expires_at = None;
 }
 
 /// Whether the change sets values in a file that the caller may not read. After the merge, they are the file's values.

@@ -14,7 +14,7 @@ use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
 use crate::commands::base::repository::WhichRepository;
 use crate::commands::base::send_request::Sending;
-use crate::commands::base::{access_list, describe, lists, options};
+use crate::commands::base::{access_list, confirm, describe, lists, options};
 use crate::input;
 use crate::moment::{at, seconds_until};
 use crate::screen::Screen;
@@ -40,7 +40,16 @@ pub async fn ask(client: &Client, mut request: NewRequest, asking: Asking, scree
     request.change = asking.change.as_deref().map(change).transpose()?;
     let request = asking.sending.completed(request);
     let label = asking.repository.of_access(client, &request.target_key).await?;
-    let of_present_end = if screen.is_json() { None } else { about_present_end(client, &request).await };
+    let mut of_present_end = if screen.is_json() { None } else { about_present_end(client, &request).await };
+    // With rules, only an operator can withdraw a revoke.
+    if request.action == Action::Revoke
+        && confirm::can_ask(screen)
+        && let Some(loss) = of_present_end.take()
+        && !confirm::is_confirmed(&format!("{loss} Revoke the whole access"))
+    {
+        return Err(Failure::new(Kind::No, "nothing was done"));
+    }
+
     let unusual_role = if screen.is_json() { None } else { spelling::unusual_role(client, &request).await };
     let mut admitted = match asking.sending.post(client, &request).await {
         Ok(admitted) => admitted,

@@ -13,6 +13,7 @@ use crate::sql::sql;
 use crate::store::Store;
 
 /// The failed batches of the requests that Muster has sent since the access got its present grant, the oldest first.
+/// The early end of a temporary role has a requester, and does not count.
 const LIST_FAILED_BATCHES: &str = sql!(
     "/* returns.list_failed_batches */ \
     SELECT batch.partition_key, batch.created_at, membership.outcome = {MemberOutcome::Failed} AS is_conviction, \
@@ -21,7 +22,7 @@ const LIST_FAILED_BATCHES: &str = sql!(
     STRAIGHT_JOIN merge_batch_member membership FORCE INDEX (idx_operation) ON membership.operation_id = request.operation_id \
     STRAIGHT_JOIN merge_batch batch FORCE INDEX (PRIMARY) ON batch.id = membership.batch_id \
     WHERE request.subject_id = ? AND request.target_key = ? AND request.operation_id > ? AND request.requested_by = 'muster:expiry' \
-        AND request.action = {Action::Grant} AND batch.status = {BatchStatus::Failed} \
+        AND request.requester IS NULL AND request.action = {Action::Grant} AND batch.status = {BatchStatus::Failed} \
         AND batch.code IN ('pipeline_failed', 'failed_alone', 'pipeline_fails_everybody') \
     ORDER BY batch.id"
 );

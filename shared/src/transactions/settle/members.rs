@@ -42,6 +42,8 @@ pub struct Member {
     pub target_key: String,
     pub action: Action,
     pub requested_by: String,
+    /// A person or a program has ordered it. For a request of the expiry: it ends a temporary role early.
+    pub has_requester: bool,
     pub withdraw_requested: bool,
     pub version: u64,
     pub expiry_rejections: u64,
@@ -75,7 +77,7 @@ pub struct MemberEnd {
 const READ_MEMBERS: &str = sql!(
     "/* members.read */ \
     SELECT claimed.id, claimed.operation_id, request.subject_id, request.target_key, request.action, request.requested_by, \
-        request.withdraw_requested_at IS NOT NULL AS withdraw_requested, request.version, \
+        request.requester IS NOT NULL AS has_requester, request.withdraw_requested_at IS NOT NULL AS withdraw_requested, request.version, \
         COALESCE(binding.expiry_rejections, 0) AS expiry_rejections, claimed.content_attempts, \
         claimed.suspect_of IS NOT NULL AS is_suspect, \
         (SELECT SUBSTRING(membership.evidence, 6) FROM merge_batch_member membership \
@@ -175,7 +177,8 @@ fn transition(member: &Member, outcome: MemberOutcome) -> (OperationStatus, Opti
 
 /// An expiry revoke that is rejected for the third time becomes FAILED, so the sweep tries it again only after growing delays.
 fn count_expiry_rejections(mut end: MemberEnd) -> MemberEnd {
-    let is_expiry = end.member.requested_by == Principal::expiry().as_str();
+    // A failed early end must not use up the attempts of the expiry, after which the whole access is revoked.
+    let is_expiry = end.member.requested_by == Principal::expiry().as_str() && !end.member.has_requester;
     // The pipeline may fail for everybody, so the sweep judges its failures by the other batches.
     let is_failed_restore = end.member.changes && end.outcome == MemberOutcome::Failed && end.code.as_deref() != Some(PIPELINE_FAILED);
     if is_expiry && (is_failed_restore || matches!(end.outcome, MemberOutcome::Rejected | MemberOutcome::Expelled)) {

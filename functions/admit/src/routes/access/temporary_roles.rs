@@ -71,7 +71,8 @@ fn returning(grant: &GrantInForce, access: &AccessView, caller: &Caller, reason:
     };
     let request = request::Request {
         reason: Some(reason),
-        ordered_by: SubjectId::parse(caller.identity.name()).ok(),
+        // Only its requester tells it from the request of the expiry.
+        ordered_by: [caller.identity.name(), "unknown"].into_iter().find_map(|name| SubjectId::parse(name).ok()),
         ..request::Request::restoring(grant.subject_id.clone(), grant.target_key.clone(), earlier)
     };
 

@@ -11,11 +11,12 @@ use model::access_layout::attributes::attributes;
 use model::decide::claim::words::asked_from;
 use model::decide::values::order::replacing::returning_without;
 use model::decide::values::secrets::origin_by_values;
-use model::ids::{IdPart, OperationId, PartitionKey};
+use model::ids::{IdPart, OperationId, PartitionKey, Principal};
 use model::request::Change;
 use model::secrets::{Audience, depends_on_file};
 use model::state::{Action, OperationStatus};
 use serde_json::json;
+use shared::read::access::access_list::expired_grants;
 use shared::read::admit::failed_job::{add_other_pipelines, failed_job};
 use shared::read::admit::id_parts;
 use shared::read::admit::requests::{self as read, RequestView};
@@ -109,22 +110,27 @@ pub(crate) async fn show(state: &AdmitState, caller: &Caller, id: &str, http: &R
         return Err(missing(id));
     }
 
-    let only_follows_revoke = !is_seen && request.action == Action::Revoke;
+    let only_follows_end = !is_seen && request.action != Action::Change;
     let mut details = details(state, &sight, &request).await?;
     if is_for_withdrawal && may_withdraw(&sight, &request).is_ok() {
         details.brings_back = brought_back(&state.store, &sight, &request).await.map_err(problems::store)?;
     }
     let mut shown = redact::request(&sight, request, details);
-    if only_follows_revoke {
-        redact::followed_revoke(&mut shown);
+    if only_follows_end {
+        redact::followed_end(&mut shown);
     }
     add_values(&state.store, &sight, std::slice::from_mut(&mut shown)).await.map_err(problems::store)?;
     answer::ok(&shown)
 }
 
-/// Whether another caller's request may stand for one of this caller: as the successor of its change, or as the answer to its revoke.
+/// Whether another caller's request may stand for one of this caller: as the successor of its change, as the answer to its revoke,
+/// or as the early end of its temporary role.
 async fn may_follow(state: &AdmitState, caller: &Caller, request: &RequestView) -> Result<bool, Problem> {
     match request.action {
+        Action::Grant if request.requested_by == Principal::expiry().as_str() && request.origin.requester.is_some() => {
+            let ended = expired_grants(&state.store, vec![request.operation_id.clone()]).await.map_err(problems::store)?;
+            Ok(ended.values().any(|grant| grant.requested_by == caller.principal.as_str()))
+        }
         Action::Grant => Ok(false),
         Action::Revoke => {
             // A rule may know the subject under a linked name.

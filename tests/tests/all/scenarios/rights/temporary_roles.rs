@@ -1,6 +1,9 @@
 //! Who learns which role returns after a temporary one, and who may let it return early.
 
+use model::state::FailCause;
+use muster_tests::{begin_fail, fail};
 use serde_json::{Value, json};
+use shared::transactions::settle::batch_row::SettleOutcome;
 
 use super::company::{Company, who};
 use crate::places::finish;
@@ -88,6 +91,43 @@ async fn nobody_ends_a_lower_role_that_another_caller_has_given_them() {
     let access = company.access_in_lab("owner").await;
     assert_eq!((&access["afterwards"], &access["may_end_role"]), (&writer(), &Value::Null));
     assert_eq!((company.end_role("owner", &extended).await.0, company.end_role("second", &extended).await.0), (403, 201));
+}
+
+#[tokio::test]
+async fn rejected_early_ends_do_not_cost_the_permanent_role_at_the_expiry() {
+    let company = Company::with_writer("ann").await;
+    let world = &company.journey.world;
+    let temporary = company.merged("ann", &grant("ann", "admin", Some(1))).await;
+    for turn in 0..2 {
+        assert_eq!(company.end_role("ann", &temporary).await.0, 201);
+        let batch = world.claimed(&format!("round-{turn}")).await;
+        assert_eq!(world.run(&begin_fail(batch, FailCause::Rejected)).await, SettleOutcome::Settled);
+        assert_eq!(world.run(&fail(batch, &format!("settler-{turn}"))).await, SettleOutcome::Settled);
+    }
+
+    world.sql("UPDATE binding SET expires_at = expires_at - INTERVAL 2 HOUR WHERE target_key = 'lab'", ()).await;
+    company.journey.sweep().await;
+    finish(&company.journey).await;
+
+    assert_eq!(company.access_in_lab("ann").await["attributes"], json!({ "role": "writer" }));
+}
+
+#[tokio::test]
+async fn a_program_ends_its_temporary_role_under_confirmed_rules_and_follows_that() {
+    let company = Company::with_writer("ann").await;
+    let world = &company.journey.world;
+    let temporary = company.merged("portal", &grant("ann", "admin", Some(1))).await;
+    world.sql("UPDATE rule_set SET confirmed_at = confirmed_at - INTERVAL 2 HOUR", ()).await;
+    assert_eq!(company.end_role("portal", &temporary).await.0, 403);
+    world.sql("UPDATE rule_set SET confirmed_at = CURRENT_TIMESTAMP(6)", ()).await;
+
+    let (_, ending) = company.end_role("portal", &temporary).await;
+    finish(&company.journey).await;
+
+    let path = format!("/requests/{}", ending["operation_id"].as_str().expect("an id"));
+    let followed = company.read("portal", &path).await;
+    assert!(followed["status"] == "MERGED" && !followed.to_string().contains("writer"), "{followed}");
+    assert_eq!(company.read("employee", &path).await["status"], 404);
 }
 
 #[tokio::test]
