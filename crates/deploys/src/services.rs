@@ -40,7 +40,7 @@ impl UnclearName {
 }
 
 /// Whether this is the service, or a part of it, as `cart/worker` is of `cart`.
-fn is_within(name: &str, service: &str) -> bool {
+pub(crate) fn is_within(name: &str, service: &str) -> bool {
     name.strip_prefix(service).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }
 

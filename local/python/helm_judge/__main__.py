@@ -14,7 +14,7 @@ from helm_judge.story import Story
 from helm_judge.turns import Table
 
 # More services would make each plan slower, and fewer would need more starts of MySQL.
-STORIES_OF_A_DEMO = 50
+STORIES_OF_A_DEMO = 25
 # One demo often waits, for its start or for a merge.
 DEMOS_SIDE_BY_SIDE = 2
 

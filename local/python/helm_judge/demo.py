@@ -16,7 +16,8 @@ from helm_judge.service import PARTITIONS
 
 # Only a defect reaches this limit.
 LIMIT_S = 600
-LOOK_EVERY_S = 0.04
+# Each look costs the server as much as a request.
+LOOK_EVERY_S = 0.1
 REASON = ("--reason", "a story")
 # The persons of the samples. A name is also a token.
 OPERATOR = "olga@example.com"

@@ -13,8 +13,8 @@ def waiting_in(story: Story, partitions: tuple[str, ...]) -> list[Step]:
 
 def see_open_batches(story: Story, demo: Demo, partitions: tuple[str, ...]) -> bool:
     """Returns whether the story plays a step before the pipelines end."""
-    is_open = any(demo.get(f"/requests/{step.request}")["status"] == "IN_BATCH" for step in waiting_in(story, partitions))
-    if not is_open or story.steps_left <= 0:
+    statuses = (demo.get(f"/requests/{step.request}")["status"] for step in waiting_in(story, partitions))
+    if story.steps_left <= 0 or "IN_BATCH" not in statuses:
         return False
     story.tell("(its batch is open, and the pipeline runs)")
     story.counts["steps during an open batch"] += 1

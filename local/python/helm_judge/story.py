@@ -175,7 +175,8 @@ class Story:
         # A refusal shows least.
         weights = [1 if obstacles.at_plan(self.record, *direction, False) else 4 for direction in directions]
         source, destination = self.random.choices(directions, weights)[0]
-        insists = self.random.random() < 0.25
+        has_hotfix = obstacles.at_plan(self.record, source, destination, False) == obstacles.HOTFIX
+        insists = self.random.random() < (0.6 if has_hotfix else 0.2)
         options = ["--rolled-back"] * insists + ["--anyway"] * (insists and demo.takes_anyway) + self.anchors()
         person = PROPOSER if self.random.random() < PROPOSAL_SHARE else OPERATOR
         obstacle = obstacles.at_plan(self.record, source, destination, insists)

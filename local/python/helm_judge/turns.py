@@ -78,10 +78,13 @@ class Table:
                 for story, files, rendering in self.render(stories):
                     results.see_merges(story, self.demo, partition, files, rendering)
 
-        holds = {hold["operation_id"] for hold in self.demo.must("holds")}
+        holds = {hold["operation_id"] for hold in self.demo.must("holds")} if self.has_repeated_hold() else set()
         for story in stories:
             results.end_turn(story, self.demo, holds)
         self.compare_deploys(stories)
+
+    def has_repeated_hold(self) -> bool:
+        return any(hold.is_repeated for story in self.stories for hold in story.record.holds())
 
     def play_steps(self, stories: list[Story], without_holds: set[str]) -> None:
         while stories:

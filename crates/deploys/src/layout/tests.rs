@@ -158,6 +158,21 @@ fn the_images_of_kustomize_set_only_containers_and_lose_against_a_later_patch() 
 }
 
 #[test]
+fn a_container_that_a_request_has_added_overrides_the_images_of_the_base() {
+    let [base, patch] = ["v1", "v3"].map(|tag| format!("containers: [{{name: app, image: 'a/shop:{tag}'}}]"));
+    let texts = [("b/a.yaml", base.as_str()), ("b/kustomization.yaml", "images: [{name: a/shop, newTag: v2}]"), ("pre/a.yaml", &patch)];
+    let mut known = table(Some(OVERLAID), &texts).known;
+    known.outlines.insert("pre/a.yaml".to_owned(), crate::outline::Outline::default());
+    let added = known.keys.iter_mut().find(|key| key.path == "pre/a.yaml").unwrap();
+    added.place.as_mut().unwrap().at.pop();
+    added.value = model::decide::values::Kept::Value("a/shop:v3".into());
+
+    let table = Table::new(known);
+    let values = table.lines.iter().flat_map(|line| &line.cells).map(|cell| table.key(cell).value.in_words().unwrap());
+    assert_eq!(Vec::from_iter(values), ["a/shop:v3"]);
+}
+
+#[test]
 fn an_environment_does_not_take_the_keys_of_one_with_a_longer_name() {
     let layout = "environments: [pre-prod, prod]\nservices:\n- {name: shop, files: a.yaml}";
     assert_eq!(shown(layout, &[("a.yaml", "pre-prod: {imageTag: v2}\nprod: {imageTag: v1}")]), ["shop pre-prod=v2 prod=v1"]);

@@ -50,6 +50,8 @@ pub struct Planned {
 pub struct Deploy<'d> {
     table: &'d Table,
     given: Given<'d>,
+    /// The whole name of the service, as `red/shop` is for `shop`.
+    name: String,
     services: BTreeMap<String, Service>,
     may_read: &'d (dyn Fn(&str) -> bool + Sync),
 }
@@ -88,7 +90,7 @@ impl<'d> Deploy<'d> {
         if !here.iter().any(|file| may_read(file.path)) {
             return Err(Unplanned::Forbidden);
         }
-        Ok(Self { table, given, services, may_read })
+        Ok(Self { table, given, name: whole_name(&typed[0], given.service), services, may_read })
     }
 
     /// The files whose texts the plan needs.
@@ -120,6 +122,12 @@ impl<'d> Deploy<'d> {
         }
         Unplanned::Refused(why)
     }
+}
+
+/// `part` is a name that `typed` has selected.
+fn whole_name(part: &str, typed: &str) -> String {
+    let end = format!("/{part}/").find(&format!("/{typed}/")).map_or(part.len(), |start| start + typed.len());
+    part[..end].to_owned()
 }
 
 fn own_files(table: &Table) -> Vec<OwnFile<'_>> {

@@ -251,7 +251,9 @@ impl Inheritance {
         let value = match [place, &below.place].map(|place| KeyKind::of_place(&place.at) == KeyKind::Image) {
             [true, false] => ImageRef::of(value.as_str()?).version.strip_prefix(':')?.into(),
             [false, true] => {
-                let image = self.table.known.outlines.get(&key.path)?.any_at(place)?.image.as_ref()?;
+                // The stored outline lacks an entry that a request has added.
+                let outline = self.table.known.outlines.get(&key.path)?;
+                let image = outline.any_at(place).map_or_else(|| kustomize_image(place), |version| version.image.as_deref())?;
                 format!("{image}:{}", text_of(&value)).into()
             }
             _ => value,

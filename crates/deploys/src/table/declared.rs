@@ -5,13 +5,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use edits::images::KeyKind;
+use edits::images::{ImageRef, KeyKind};
 use edits::{Action, Edit, Step};
 use model::decide::values::Kept;
 use model::decide::values::environments::Row;
 use model::paths::SERVICES_FILE;
 
-use super::{Cell, Flaw, Known, Layers, Line, empty_tags};
+use super::{Cell, Flaw, Key, Known, Layers, Line, empty_tags};
 use crate::layout::{Chain, Part, folder_of, with_stars};
 use crate::leaves::{INNER, keys_of, place_at};
 use crate::outline::{is_set_by_kustomize, kustomize_image};
@@ -272,7 +272,8 @@ impl<'k> Resolver<'k> {
 
         let named = place.and_then(|place| place.named.clone().or(place.document.map(|number| number.to_string())));
         let object = version.and_then(|version| version.object.clone()).or(named);
-        let image = if place.is_some_and(is_set_by_kustomize) { version.and_then(|version| version.image.as_deref()) } else { None };
+        let name = version.map_or_else(|| image_in(key), |version| version.image.as_deref());
+        let image = if place.is_some_and(is_set_by_kustomize) { name } else { None };
         // A JSON patch names a container by its position, so only its image shows what it overrides.
         let has_position =
             place.is_some_and(|place| keys_of(&place.at).contains(&INNER)) && slot.split('.').any(|step| step.parse::<u32>().is_ok());
@@ -292,6 +293,13 @@ impl<'k> Resolver<'k> {
             is_only_possible,
         }
     }
+}
+
+/// The stored outline of a file lacks a container that a request has added. But that request has written the whole image.
+fn image_in(key: &Key) -> Option<&str> {
+    let Kept::Value(value) = &key.value else { return None };
+    let is_whole_image = KeyKind::of_place(&key.place.as_ref()?.at) == KeyKind::Image;
+    if is_whole_image { value.as_str().map(|text| ImageRef::of(text).name) } else { None }
 }
 
 /// `same` has the keys with this slot so far. A file that names no object overrides the only one.

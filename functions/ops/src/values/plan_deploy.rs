@@ -102,7 +102,11 @@ fn refusal(why: Unplanned, Given { service, environment, image, .. }: Given<'_>,
     Halt::Refused(match why {
         Unplanned::Name(name) => return unclear(&name, layout_problem),
         Unplanned::Image(names) => {
-            let what = if image.is_some() { "that name does not select one of the images of" } else { "there are several images in" };
+            let what = match (image, &names[..]) {
+                (Some(_), _) => "that name does not select one of the images of",
+                (None, [_]) => "Muster knows only the image of a part of",
+                (None, _) => "there are several images in",
+            };
             let why = format!("{what} {service}: {}", names.join(", "));
             OpsAnswer::refused(why, Value::Null).with("code", json!(WHICH_IMAGE)).with("candidates", json!(names))
         }

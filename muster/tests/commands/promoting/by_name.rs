@@ -22,7 +22,8 @@ async fn with_job(files: &[(&str, &str)]) -> Shop {
 #[tokio::test]
 async fn a_job_deploys_by_name_and_order_holds_and_rules_apply() {
     let shop = with_job(&[INHERITING[0], INHERITING[1], INHERITING[2], ("prod/mail", "imageTag: v1\n")]).await;
-    let first = shop.expect("cy", "set cart --env prod v5 --sequence 5 --wait", 0, "prod has inherited this version").await;
+    let first = shop.expect("cy", "set cart --env prod v5 --sequence 5 --key job-5 --wait", 0, "prod has inherited this version").await;
+    shop.expect("cy", "set cart --env prod v5 --sequence 5 --key job-5", 0, "it was requested before").await;
     assert!(!first.err.contains("base/") && shop.text("prod/cart") == "replicas: 5\nimage:\n  tag: v5", "{first:?}");
 
     shop.expect("cy", "set cart --env prod v4 --sequence 4 --wait", 7, "this job is late").await;

@@ -10,11 +10,13 @@ use model::request::{ChangedPlace, FileEdit};
 
 use super::{Deploy, Unplanned};
 use crate::file::Files;
+use crate::file_names;
 use crate::leaves::keys_of;
 use crate::promotion::files::read;
 use crate::promotion::names::name_at;
 use crate::promotion::pairs::{Version, Writing};
 use crate::promotion::settings::is_setting;
+use crate::services::is_within;
 use crate::table::{Cell, Line};
 use crate::versions::whole_value;
 
@@ -61,10 +63,21 @@ pub(super) fn choose<'d>(deploy: &'d Deploy<'_>, files: &Files<'_>) -> Result<Im
             images.retain(|image| image.name.ends_with(&format!("/{typed}")));
         }
     }
+    let is_meant = deploy.given.image.is_some() || !has_only_guessed_parts(deploy);
     match images.pop() {
-        Some(only) if images.is_empty() => Ok(only),
+        Some(only) if images.is_empty() && is_meant => Ok(only),
         _ => Err(Unplanned::Image(names)),
     }
+}
+
+/// Without a layout, Muster may know `shop/redis`, but not the image of `shop` itself.
+fn has_only_guessed_parts(deploy: &Deploy<'_>) -> bool {
+    let mut lines = deploy.table.lines.iter().filter(|line| is_within(&line.service, &deploy.name));
+    !lines.any(|line| line.part.is_some() || line.service == deploy.name && line.cells.iter().any(|cell| is_here(deploy, cell)))
+}
+
+fn is_here(deploy: &Deploy<'_>, cell: &Cell) -> bool {
+    cell.environment.as_deref().is_some_and(|environment| is_in(environment, deploy.given.environment))
 }
 
 fn all<'d>(deploy: &'d Deploy<'_>, files: &Files<'_>) -> Vec<Image<'d>> {
@@ -79,7 +92,11 @@ fn all<'d>(deploy: &'d Deploy<'_>, files: &Files<'_>) -> Vec<Image<'d>> {
 
     // The job may mean such an image, so it must not get the only other one.
     for line in deploy.table.lines.iter().filter(|line| is_only_elsewhere(deploy, line)) {
-        by_name.entry((line.row.key.clone(), false)).or_default();
+        let has_key = versions.iter().any(|version| ChangedPlace(Some(&version.pair.to.edit)).key() == line.row.key);
+        if line.part.is_some() || !has_key {
+            let image = line.cells.iter().find_map(|cell| deploy.table.known.version(deploy.table.key(cell))?.image.clone());
+            by_name.entry((image.unwrap_or_else(|| line.row.key.clone()), false)).or_default();
+        }
     }
     by_name.into_iter().map(|((name, _), versions)| Image { name, versions }).collect()
 }
@@ -92,21 +109,22 @@ fn is_beside_tag(digest: &Version, all: &[&Version]) -> bool {
     is_digest(own) && all.iter().any(|other| is_tag(&other.pair.to))
 }
 
+/// Whether only other environments have this version of the service. Without a layout, a shared file counts as such an environment.
 fn is_only_elsewhere(deploy: &Deploy<'_>, line: &Line) -> bool {
-    let Some(part) = line.part.map(|number| &deploy.table.parts[number]) else { return false };
-    if !line.is_version || !deploy.services.contains_key(&line.service) {
+    if !line.is_version || !is_within(&line.service, &deploy.name) {
         return false;
     }
 
-    let environment = deploy.given.environment;
-    let has_value = |cell: &&Cell| deploy.table.key(cell).value != Kept::Missing;
-    let is_here = |cell: &Cell| is_in(&cell.chain.environment, environment);
     let is_digest = matches!(KeyKind::of(&line.row.key), KeyKind::Digest | KeyKind::Sha);
-    let is_pin = is_digest && line.cells.iter().any(|cell| cell.partner.is_some());
-
-    let has_part = part.chains.iter().any(|chain| chain.is_present && is_in(&chain.environment, environment));
-    let cells: Vec<&Cell> = line.cells.iter().filter(has_value).collect();
-    has_part && !is_pin && !cells.is_empty() && !cells.into_iter().any(is_here)
+    let counts = match line.part.map(|number| &deploy.table.parts[number]) {
+        Some(part) => {
+            let is_pin = is_digest && line.cells.iter().any(|cell| cell.partner.is_some());
+            !is_pin && part.chains.iter().any(|chain| chain.is_present && is_in(&chain.environment, deploy.given.environment))
+        }
+        None => !is_digest && !file_names::is_chart(&line.row.path),
+    };
+    let cells: Vec<&Cell> = line.cells.iter().filter(|cell| deploy.table.key(cell).value != Kept::Missing).collect();
+    counts && !cells.is_empty() && !cells.iter().any(|cell| is_here(deploy, cell))
 }
 
 /// The name that the files give to the image or the chart. Without one, its key.

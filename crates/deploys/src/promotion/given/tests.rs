@@ -1,6 +1,7 @@
 #![allow(clippy::unwrap_used)]
 
 use edits::Action;
+use model::decide::values::Kept;
 use model::request::ChangedPlace;
 use model::secrets::Patterns;
 use places::Places;
@@ -36,7 +37,9 @@ fn planned_for(readable: &str, layout: &str, texts: &[(&str, &str)], words: &str
     let mut sentences = Vec::new();
     for file in &planned.edits {
         let Action::Set(value) = &file.edit.action else { unreachable!("it only sets keys") };
-        let added = if file.edit.create { "+" } else { "" };
+        let is_new = files[file.path.as_str()].as_ref().unwrap().value(&file.edit) == Kept::Missing;
+        assert!(file.edit.create || !is_new);
+        let added = if is_new { "+" } else { "" };
         sentences.push(format!("{} {added}{}={}", file.path, ChangedPlace(Some(&file.edit)).key(), value.as_str().unwrap()));
     }
     sentences.extend(planned.notes.into_iter().filter(|note| note.starts_with("By inheritance")));
@@ -141,8 +144,8 @@ fn a_pinned_image_needs_its_new_digest() {
 
 #[test]
 fn each_region_gets_the_version_unless_the_job_names_one() {
-    let layout = "environments: [prd]\nservices:\n- files: ['{service}/values.yaml', '{service}/{environment}-{region}.yaml']";
-    let texts = [SHARED, ("shop/prd-eu.yaml", "image: {tag: v2}"), ("shop/prd-us.yaml", "{}")];
+    let layout = "environments: [pre, prd]\nservices:\n- files: ['{service}/values.yaml', '{service}/{environment}-{region}.yaml']";
+    let texts = [SHARED, ("shop/pre-eu.yaml", "{}"), ("shop/prd-eu.yaml", "image: {tag: v2}"), ("shop/prd-us.yaml", "{}")];
     assert_eq!(planned(layout, &texts, "shop prd v3").unwrap(), "shop/prd-eu.yaml image.tag=v3; shop/prd-us.yaml +image.tag=v3");
     assert_eq!(planned(layout, &texts, "shop prd/eu v3").unwrap(), "shop/prd-eu.yaml image.tag=v3");
 }
@@ -188,6 +191,22 @@ fn without_a_layout_the_paths_name_the_service() {
 
     let pinned = [texts[0], texts[1], ("apps/shop/values.yaml", "image: {digest: 'sha256:a'}")];
     assert!(refusal(planned("", &pinned, "shop staging v3")).contains("probably inherits a digest"));
+}
+
+#[test]
+fn without_a_layout_a_sidecar_does_not_get_the_version_of_its_service() {
+    let prod = ("apps/shop/values-prod.yaml", "redis: {image: {repository: redis, tag: '7'}}");
+    for other in [
+        ("apps/shop/values-staging.yaml", "image: {tag: v2}"),
+        ("apps/shop/values.yaml", "image: {tag: v1}"),
+        ("apps/shop/values.yaml", "image: {tag: ''}"),
+    ] {
+        assert!(matches!(planned("", &[prod, other], "shop prod v3"), Err(Unplanned::Image(_))), "{other:?}");
+        assert_eq!(planned("", &[prod, other], "shop prod 8 redis").unwrap(), "apps/shop/values-prod.yaml redis.image.tag=8");
+    }
+
+    let overriding = [("apps/shop/values.yaml", "image: {tag: v1}"), ("apps/shop/values-prod.yaml", "image: {tag: v2}")];
+    assert_eq!(planned("", &overriding, "shop prod v3").unwrap(), "apps/shop/values-prod.yaml image.tag=v3");
 }
 
 #[test]

@@ -1,13 +1,14 @@
 //! Makes the edits that give each key of one image its new version.
 
 use edits::images::{ImageRef, KeyKind};
-use edits::{Action, Edit};
+use edits::{Action, Edit, Step};
 use model::decide::values::{Kept, values_of};
 use model::request::{ChangedPlace, FileEdit};
 
 use super::images::{Image, is_digest};
 use super::{Given, Planned};
 use crate::file::Files;
+use crate::file_names::is_chart;
 use crate::leaves::text_of;
 use crate::promotion::copied::{Copied, is_same_key, is_same_version, is_set, with_partners};
 use crate::promotion::files::read_last;
@@ -130,7 +131,7 @@ fn add(version: &Version, key: &Copied, environment: &str, files: &Files<'_>, pl
             planned.notes.insert(format!("{environment} has inherited this version. From now on, {} overrides it.", own.place.path));
             (own.place, own.value, true)
         }
-        _ => (key.pair.to.clone(), text_in(&key.new).into(), key.old == Kept::Missing),
+        _ => (key.pair.to.clone(), text_in(&key.new).into(), key.old == Kept::Missing || is_plain_override(key)),
     };
 
     let FileEdit { path, edit } = place;
@@ -145,6 +146,12 @@ fn add(version: &Version, key: &Copied, environment: &str, files: &Files<'_>, pl
         planned.edits.push(FileEdit { path, edit: Edit { action: Action::Set(value), was: None, create, ..edit } });
     }
     Ok(())
+}
+
+/// A job that has added an override must send the same request when it runs again. But a rule may forbid `create` for an item of a list.
+fn is_plain_override(key: &Copied) -> bool {
+    let is_after_other_key = key.layers.places[1].iter().any(|place| place.path != key.pair.to.path && !is_chart(&place.path));
+    is_after_other_key && key.pair.to.edit.at.iter().all(|step| matches!(step, Step::Key(_)))
 }
 
 /// A kustomization can override the tag of a whole image, but not its text.
