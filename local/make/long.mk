@@ -34,9 +34,9 @@ soak: ## Compare random histories with the model for SOAK_S seconds (300)
 histories: ## Let a random team use the real program, and judge it by the manual and Git; up to an hour. FORGE=gitea: on a real Gitea
 	@$(MUSTER) with-mysql -- $(if $(filter gitea,$(FORGE)),$(MUSTER) with-gitea --) cargo test --quiet --workspace --test commands -- --ignored --exact --nocapture histories::many_histories_keep_the_promises
 
-# SEEDS=7 plays one story, and SEEDS=0..300 plays 300. ARGS=--verbose also prints the stories that pass.
+# SEEDS=7 plays one story. SEEDS=0..300 plays 300, in 20 minutes or more on two cores. ARGS=--verbose also prints the stories that pass.
 SEEDS ?= 0..20
-helm-judge: ## Play random stories of promotions and rollbacks, and let real Helm and Kustomize judge each step; a minute or two
+helm-judge: ## Play random stories of promotions and rollbacks, and let real Helm and Kustomize judge each step; some minutes
 	@cargo build --quiet --workspace --bin muster --bin local
 	@helm=$$($(MUSTER) helm) && kustomize=$$($(MUSTER) kustomize) && \
 		$(PYTHON) helm_judge --muster "$${CARGO_TARGET_DIR:-target}/debug/muster" --helm "$$helm" --kustomize "$$kustomize" --seeds $(SEEDS) $(ARGS)
