@@ -1119,7 +1119,7 @@ Resources:
       ServiceTimeout: 960
       # The newest migration, and the start of the SHA-256 of docs/sql/grants.sql. A test compares both with the files.
       Schema: 75
-      Grants: "dcdb5893a381"
+      Grants: "f24dcbdf5149"
       Address: !Sub mysql://${DatabaseHost}:${DatabasePort}/${DatabaseName}
       SecretsReadAt: !Ref SecretsReadAt
       # DependsOn cannot have a condition.

@@ -2124,7 +2124,7 @@ components:
         to: { type: string }
     Promotion:
       type: object
-      required: [promotion_id, from, to, requester, created_at, hash, services]
+      required: [promotion_id, from, to, requester, created_at, hash, others_underway, services]
       properties:
         promotion_id: { type: string }
         from: { type: string }
@@ -2134,6 +2134,7 @@ components:
         hash:
           description: Of the services that the caller may decide now. A decision names it.
           $ref: "#/components/schemas/TextOrNull"
+        others_underway: { type: integer, description: So many services are underway that the caller may not see. }
         services:
           type: array
           items: { $ref: "#/components/schemas/ServiceOfPromotion" }

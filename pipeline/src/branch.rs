@@ -42,7 +42,7 @@ use shared::{BoxFuture, StoreError};
 
 use crate::forge::{ProjectRef, SpareCalls};
 use crate::relay::{EffectError, Relay};
-pub(crate) use failing_files::await_failing_files;
+pub(crate) use failing_files::{await_failing_files, failing_paths};
 pub use file::ChangedFile;
 pub use heads::note_heads;
 pub(crate) use members::{Followed, follow_members};

@@ -25,6 +25,8 @@ pub struct SentPromotion {
     pub created_at: String,
     /// Of the services that this caller may decide now. A decision names it. `None`: there is no such service.
     pub hash: Option<String>,
+    /// So many services are underway that this caller may not see.
+    pub others_underway: usize,
     /// By name.
     pub services: Vec<SentService>,
 }

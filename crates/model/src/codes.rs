@@ -98,7 +98,7 @@ pub const SENTENCES: &[(&str, &str)] = &[
     ("expired", "the request expired before a round took it"),
     ("revoked", "a revoke of the same access arrived before the request was merged"),
     ("outdated", "a newer request has set one of its keys, so Muster did not try it again and made none of its changes"),
-    (SOURCE_ROLLED_BACK, "the promoted version was rolled back in the environment that it comes from"),
+    (SOURCE_ROLLED_BACK, "the promoted version was rolled back or replaced by a hold in the environment that it comes from"),
     ("superseded", "a newer request sets the same keys"),
     // The proposal is REFUSED.
     ("access_changed", "another request for the same access was admitted while the proposal was open"),

@@ -158,6 +158,12 @@ impl Request {
         Self { change: Some(change), ..Self::offboarding(subject, target) }
     }
 
+    /// A caller's text as a `reason`. It must not look like that of an offboard, and must still fit with its quotes. The hashes of stored
+    /// keys have these quotes.
+    pub fn callers_reason(reason: String) -> String {
+        if reason.starts_with(OFFBOARD_REASON) { format!("{reason:?}").chars().take(REASON_MAX).collect() } else { reason }
+    }
+
     /// The `reason` of an offboard's revoke, with as much of the operator's reason as fits.
     pub fn offboard_reason(of_operator: &str) -> String {
         format!("{OFFBOARD_REASON}: {of_operator}").chars().take(REASON_MAX).collect()

@@ -212,6 +212,23 @@ async fn call_with_rules(contract: &mut Contract, server: &Server, journey: &Jou
         let page = contract.call(server, Method::GET, &format!("/{list}"), &format!("/{list}"), None, 200).await;
         assert_eq!(page[list][0]["target_key"], "billing-db", "{page}");
     }
+    call_promotions(contract, server, journey).await;
+}
+
+async fn call_promotions(contract: &mut Contract, server: &Server, journey: &Journey) {
+    let rules = "rules: [{name: deploy, paths: access/, callers: 'caller:developer@localhost', approvers: bob@example.com}]";
+    let promotion =
+        json!({ "key": "k", "service": "cart", "from": "staging", "to": "prod", "since": "2027-01-01T00:00:00Z", "sources": [] });
+    let edit = json!({ "path": "access/prod/cart.yaml", "at": ["tag"], "set": "v2" });
+    let body = json!({ "action": "change", "change": { "edits": [edit], "promotion": promotion } });
+    journey.world.set_rules(rules).await;
+    contract.call(server, Method::POST, "/requests", "/requests", Some(body), 202).await;
+
+    let route = "/promotions/{promotion_id}";
+    let one = format!("/promotions/{}", journey.world.scalar::<String>("SELECT promotion_id FROM promotion_part", ()).await);
+    assert_eq!(contract.call(server, Method::GET, route, &one, None, 200).await["services"][0]["service"], "cart");
+    let decision = json!({ "verdict": "approve", "hash": "0".repeat(64) });
+    contract.call(server, Method::POST, &format!("{route}/decisions"), &format!("{one}/decisions"), Some(decision), 403).await;
 }
 
 async fn call_reviews(contract: &mut Contract, server: &Server, journey: &Journey) {

@@ -1,6 +1,6 @@
 //! Finds the files of a batch that the forge does not give, although it answers other calls. Each gets a row, and its requests wait for that row.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::decide::claim::render::Members;
 use model::ids::OperationId;
@@ -52,6 +52,12 @@ pub(crate) fn await_failing_files<'a>(
         }
         Ok(awaited)
     })
+}
+
+/// The files that the reader has failed to read, each with the id of its row.
+pub(crate) async fn failing_paths(store: &Store, project: &ProjectRef) -> Result<BTreeMap<String, u64>, StoreError> {
+    let rows = unread::of_branch(store, &project.path, &project.target_branch).await?;
+    Ok(rows.iter().filter(|row| has_failed(row)).flat_map(|row| row.work.paths().map(|path| (path.clone(), row.id))).collect())
 }
 
 async fn file_rows(store: &Store, project: &ProjectRef) -> Result<Vec<Unread>, StoreError> {

@@ -137,7 +137,7 @@ impl Relay {
             (HELD, "a hold lands first; the requests of this batch wait again")
         } else if Box::pin(self.meets_new_hold(partition, batch, &members)).await? {
             (HELD, "an environment that the batch changes is now held; its requests wait again")
-        } else if Box::pin(promotions::has_rolled_back_source(&self.store, &members)).await? {
+        } else if !members.is_empty() && Box::pin(promotions::has_rolled_back_source(&self.store, batch)).await? {
             (HELD, "a version that the batch promotes was rolled back in its source; the other requests wait again")
         } else {
             return Ok(false);

@@ -74,7 +74,7 @@ impl Relay {
         let mut unconfirmed = Box::pin(crate::rollback::prepare(self, partition, project, members)).await?;
         let mut not_allowed = Box::pin(renamed::refused(self, project.at(&*self.forge, head), scope, members)).await?;
         unconfirmed.append(&mut not_allowed);
-        let mut rolled_back = Box::pin(crate::promotions::refused(self, project, members)).await?;
+        let mut rolled_back = Box::pin(crate::promotions::refused(&self.store, members)).await?;
         rolled_back.retain(|one| unconfirmed.iter().all(|gone| gone.operation != one.operation));
         unconfirmed.append(&mut rolled_back);
         unconfirmed.retain(|one| refused.iter().all(|gone| gone.operation != one.operation));

@@ -3,6 +3,8 @@
 mod paths;
 mod untouched;
 
+use std::collections::BTreeSet;
+
 use model::decide::claim::render::Members;
 use model::decide::settle::fit::{self, has_same_files};
 use model::decide::settle::settlement::Start;
@@ -16,12 +18,12 @@ use shared::store::Store;
 use shared::transactions::settle::note_look::{Found, NoteLook};
 use shared::{BoxFuture, StoreError};
 
-use crate::branch;
 use crate::contents::{base, base_ids};
 use crate::forge::trailer::carries;
 use crate::forge::{ForgeError, ForgeResult, ProjectRef};
 use crate::history::History;
 use crate::relay::{EffectError, Relay, project_of};
+use crate::{branch, promotions};
 
 /// Compares the batch with the present head of its target branch.
 ///
@@ -41,7 +43,7 @@ pub(crate) fn compare<'a>(relay: &'a Relay, batch: &'a Batch, head: &'a str) -> 
         }
 
         let behind: Vec<&Batch> = std::iter::once(batch).chain(&others).collect();
-        if Box::pin(untouched::note(relay, &project, &head, &behind)).await?.contains(&batch.id) {
+        if Box::pin(note_untouched(relay, &project, &head, &behind)).await?.contains(&batch.id) {
             return Ok(Start::Fits);
         }
         compare_with(relay, batch, &head).await
@@ -61,7 +63,7 @@ pub fn outdated<'a>(relay: &'a Relay, project: &'a ProjectRef, head: &'a str) ->
             return Ok(Vec::new());
         }
 
-        let fitting = Box::pin(untouched::note(relay, project, head, &behind)).await?;
+        let fitting = Box::pin(note_untouched(relay, project, head, &behind)).await?;
         let mut outdated = Vec::new();
         for batch in behind {
             if !fitting.contains(&batch.id) && !matches!(compare_with(relay, batch, head).await, Ok(Start::Fits)) {
@@ -70,6 +72,18 @@ pub fn outdated<'a>(relay: &'a Relay, project: &'a ProjectRef, head: &'a str) ->
         }
         Ok(outdated)
     })
+}
+
+/// Notes and returns the batches that fit the head at first sight. A promotion also depends on the files of its source.
+async fn note_untouched(relay: &Relay, project: &ProjectRef, head: &str, batches: &[&Batch]) -> Result<BTreeSet<BatchId>, EffectError> {
+    let mut with_good_sources = Vec::new();
+    for &batch in batches {
+        // An error concerns only this batch, and its own comparison meets it again.
+        if matches!(promotions::is_outdated(relay, project, batch.id).await, Ok(false)) {
+            with_good_sources.push(batch);
+        }
+    }
+    untouched::note(relay, project, head, &with_good_sources).await
 }
 
 /// The batches of a branch whose merge requests can merge.
@@ -126,6 +140,9 @@ async fn compare_with(relay: &Relay, batch: &Batch, head: &str) -> Result<Start,
     }
     if compared != start && !forge.is_on_target(&project, compared).await? {
         compared = start;
+    }
+    if Box::pin(promotions::is_outdated(relay, &project, batch.id)).await? {
+        return Ok(Start::Outdated);
     }
     let mut members = batch::contents(&relay.store, batch.id).await?;
     add_names_to_grants(&relay.store, &mut members).await?;

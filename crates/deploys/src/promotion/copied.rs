@@ -8,6 +8,7 @@ use model::decide::values::Kept;
 use model::decide::values::changed::ChangedValue;
 use model::request::ChangedPlace;
 use model::request::FileEdit;
+use model::request::PromotedVersion;
 use serde_json::Value;
 
 use super::files::{keys_of, read, read_version};
@@ -37,6 +38,8 @@ pub struct Copied {
     pub(super) later: Vec<FileEdit>,
     /// The destination has an empty tag, and `old` is the `appVersion` of its chart.
     pub(super) followed: Option<Followed>,
+    /// What the source has. `new` can have another form, such as a tag with its digest.
+    pub(super) in_source: Vec<PromotedVersion>,
 }
 
 #[derive(Debug, Clone)]
@@ -55,6 +58,7 @@ pub(super) struct Override {
 impl Copied {
     pub(super) fn new(old: Kept, new: Kept, pair: Pair) -> Self {
         Self {
+            in_source: version_at(&pair.from, &new),
             pair,
             old,
             new,
@@ -93,6 +97,7 @@ impl Copied {
         if let Some(app_version) = from {
             self.new = as_tag(read_version(app_version, files)?);
             self.pair.from = app_version.clone();
+            self.in_source = version_at(app_version, &self.new);
         }
         if let Some(app_version) = to {
             let written = std::mem::replace(&mut self.old, as_tag(read_version(app_version, files)?));
@@ -151,6 +156,12 @@ impl Copied {
     }
 }
 
+/// Empty if the place has no version.
+fn version_at(place: &FileEdit, value: &Kept) -> Vec<PromotedVersion> {
+    let version = if is_set(value) { value.in_words() } else { None };
+    Vec::from_iter(version.map(|version| PromotedVersion { version, places: vec![place.clone()] }))
+}
+
 fn value_of(kept: &Kept) -> Option<Value> {
     match kept {
         Kept::Value(value) if !value.is_null() => Some(value.clone()),
@@ -203,6 +214,9 @@ pub(super) fn with_partners(version: &Version, files: &Files<'_>) -> Result<Vec<
         }
         if let Some(tag) = copies.first_mut() {
             tag.follow_charts(&layered.followed, files)?;
+            if let Some(source) = tag.in_source.first_mut() {
+                source.places.extend(layered.deciding_in_source.iter().cloned());
+            }
         }
     }
     copies.retain(|one| pair.is_mixed() || one.new != Kept::Missing || one.old != Kept::Missing);
@@ -237,7 +251,9 @@ fn of_mixed(pair: &Pair, files: &Files<'_>) -> Result<Vec<Copied>, String> {
     };
 
     if kustomize_image(&pair.from.edit).is_some() {
-        if let Some(digest) = value_of(&read_version(&digests.from, files)?) {
+        let digest = read_version(&digests.from, files)?;
+        tag.in_source.extend(version_at(&digests.from, &digest));
+        if let Some(digest) = value_of(&digest) {
             tag.new = Kept::Value(format!("{new}@{}", text_of(&digest)).into());
         }
         return Ok(vec![tag]);
@@ -251,6 +267,7 @@ fn of_mixed(pair: &Pair, files: &Files<'_>) -> Result<Vec<Copied>, String> {
         new.split_once('@').map_or((new.as_str(), Kept::Missing), |(tag, digest)| (tag, Kept::Value(digest.into())));
     tag.new = Kept::Value(new_tag.into());
     let digest = Copied::new(old_digest, new_digest, Pair { from: tag.pair.from.clone(), to: digests.to });
+    let digest = Copied { in_source: tag.in_source.clone(), ..digest };
     Ok(vec![tag, digest])
 }
 

@@ -172,7 +172,7 @@ impl Pairing<'_> {
                 continue;
             }
             let Some(to) = place_of(table.written_key(cell)) else { continue };
-            let writing = Writing::Layered(Box::new(self.layered(line, from.first().copied(), cell, sources)));
+            let writing = Writing::Layered(Box::new(self.layered(line, from.first().copied(), cell, sources).with_sources(table, &from)));
             let Some(from) = source.clone().or_else(|| self.in_own_file(&sources[0].files, &to)) else {
                 service.doubts.insert(Code::StaysBehind.because(format!("{} lacks {}", self.direction.from, line.row.key)));
                 continue;
@@ -230,6 +230,7 @@ impl Pairing<'_> {
         Layered {
             value: key(|cell| Some(&cell.value)).with_charts(table, [source, Some(cell)]),
             followed: [source, Some(cell)].map(|side| place_of(&table.known.keys[side?.followed_key()?])),
+            deciding_in_source: Vec::new(),
             partner: key(|cell| cell.partner.as_ref()),
             own_files: chain.files.iter().filter(|path| chain.is_own(path, self.direction.to)).cloned().collect(),
             object: version_of(table, cell).and_then(|version| version.object.clone()),

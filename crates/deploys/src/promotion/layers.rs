@@ -26,6 +26,8 @@ pub(super) struct Layered {
     pub may_set_image: bool,
     /// For the source and for the destination: the key `appVersion`, if its empty tag stands for that.
     pub followed: [Option<FileEdit>; 2],
+    /// In all regions of the source: the places that have the version, or that would override it.
+    pub deciding_in_source: Vec<FileEdit>,
 }
 
 /// One key in all files of the source and of the destination.
@@ -71,6 +73,17 @@ impl LayeredKey {
 }
 
 impl Layered {
+    pub fn with_sources(mut self, table: &Table, cells: &[&Cell]) -> Self {
+        for cell in cells {
+            let Some(written) = place_of(table.written_key(cell)) else { continue };
+            let files = &cell.chain.files;
+            let later = self.places_in(&files[files.iter().position(|path| *path == written.path).unwrap_or(0)..], &written);
+            let followed = cell.followed_key().and_then(|key| place_of(&table.known.keys[key]));
+            self.deciding_in_source.extend(followed.into_iter().chain([written]).chain(later));
+        }
+        self
+    }
+
     /// The place by which each of these files would override the value at `place`.
     pub fn places_in(&self, paths: &[String], place: &FileEdit) -> Vec<FileEdit> {
         let in_file = |path: &String| {

@@ -1,6 +1,7 @@
 //! Decides whether the source of a promotion has rolled its version back since the plan.
 //!
-//! A newer version in the source does not count. Nor does the rollback of a newer version, if it returns to this one or to a later one.
+//! A hold of another version counts too, because people set a hold when something is wrong.
+//! A newer version without a hold does not count. Nor does the rollback of a newer version, if it returns to this one or to a later one.
 
 use std::cmp::Reverse;
 
@@ -11,18 +12,25 @@ use model::decide::values::order::Mark;
 use model::moment::Moment;
 use model::request::{FileEdit, PromotedVersion, PromotionPart, place_of};
 
-use super::copied::{Copied, is_same_key, is_same_version, is_set};
+use super::copied::{Copied, is_same_key, is_same_version};
 
-/// `None`: the destination gets no new version by this key.
-pub fn in_source(copied: &Copied) -> Option<PromotedVersion> {
-    if !copied.changes_version() || !is_set(&copied.new) {
-        return None;
+/// Empty if the destination gets no new version by this key.
+pub fn in_source(copied: &Copied) -> Vec<PromotedVersion> {
+    if !copied.changes_version() {
+        return Vec::new();
     }
-    let [layers, _] = copied.places();
-    let later = layers.iter().position(|place| place.path == copied.pair.from.path).map_or(0, |at| at + 1);
-    let places = std::iter::once(&copied.pair.from).chain(&layers[later..]);
-    let places = places.map(|FileEdit { path, edit }| FileEdit { path: path.clone(), edit: place_of(edit.clone()) }).collect();
-    Some(PromotedVersion { version: copied.new.in_words()?, places })
+    let mut sources = copied.in_source.clone();
+    for source in &mut sources {
+        let mut places = Vec::new();
+        for FileEdit { path, edit } in source.places.drain(..) {
+            let place = FileEdit { path, edit: place_of(edit) };
+            if !places.contains(&place) {
+                places.push(place);
+            }
+        }
+        source.places = places;
+    }
+    sources
 }
 
 /// Says which version of the part was rolled back. `history` has the changes of the source's files, and `holds` the unmerged holds.
@@ -30,7 +38,7 @@ pub fn rolled_back_in_source(part: &PromotionPart, history: &[&Landed], holds: &
     let PromotionPart { from, since, .. } = part;
     let (source, who) = part.sources.iter().find_map(|source| Some((source, taken_back_by(source, *since, history, holds)?)))?;
     let by = if who.is_empty() { String::new() } else { format!(" by {who}") };
-    Some(format!("{} was rolled back in {from}{by}", source.version))
+    Some(format!("{} was rolled back or replaced by a hold in {from}{by}", source.version))
 }
 
 /// Who has rolled the version back. Empty: a commit without a known author.

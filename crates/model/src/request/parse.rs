@@ -168,7 +168,7 @@ impl Request {
             order: OrderOptions { sequence_of_place: parsed.order.sequence_of_place || is_short_form, ..parsed.order },
             promotion,
             duration_s: parsed.duration_s,
-            reason: parsed.reason,
+            reason: parsed.reason.map(Self::callers_reason),
             is_break_glass: parsed.break_glass,
             names_no_repository: parsed.names_no_repository,
             ordered_by: None,

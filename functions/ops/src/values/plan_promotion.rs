@@ -209,9 +209,9 @@ async fn plan_at_head(relay: &Relay, order: &Order, reach: &mut Reach<'_>, wante
         if !order.anyway {
             plan.stop_for_doubts();
         }
-        let sources = plan.values.iter().filter_map(promotion::in_source).collect();
+        let sources = plan.values.iter().flat_map(promotion::in_source).collect();
         let part = PromotionPart { key: key.clone(), service, from: order.from.clone(), to: order.to.clone(), since, sources };
-        services.push(answer(part, plan, &order.target));
+        services.push(answer(part, plan, order.anyway, &order.target));
     }
     Ok(Attempt::Planned(Promotion { from: order.from.clone(), to: order.to.clone(), commit: head, services, layout_problem }))
 }
@@ -328,9 +328,9 @@ pub(super) fn with_files<T>(
     plan(known, &files)
 }
 
-fn answer(part: PromotionPart, plan: Plan, target: &TargetKey) -> PromotedService {
+fn answer(part: PromotionPart, plan: Plan, anyway: bool, target: &TargetKey) -> PromotedService {
     let mut change = json!({ "edits": plan.edits, "promotion": part });
-    if plan.splits_image || !plan.doubts.is_empty() {
+    if anyway || plan.splits_image {
         change["anyway"] = json!(true);
     }
     // The values come from the files of the source. But an empty tag names a version only beside a digest.

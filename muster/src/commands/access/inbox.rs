@@ -39,6 +39,9 @@ pub async fn inbox(client: &Client, inbox: &Inbox, screen: &Screen) -> Result<()
             _ => {}
         }
     });
+    if found.len() == inbox.limit && screen.is_terminal() {
+        screen.progress(&format!("The list ends after {} proposals. For older ones, add --limit.", inbox.limit));
+    }
     if !inbox.mine && !screen.is_json() && super::due::is_any_due(client).await {
         screen.progress("Accesses wait for your review. List them: muster review");
     }

@@ -187,10 +187,17 @@ pub async fn rollback(client: &Client, rollback: Rollback, screen: &Screen) -> R
     let only_key = merged.next();
     let release = format!("muster release {id}");
     let rollback = Rollback { named, only_key, more: merged.collect(), release: Some(release), ..rollback };
-    Box::pin(roll_back_named(client, rollback, screen)).await?;
+    let rolled_back = Box::pin(roll_back_named(client, rollback, screen)).await;
 
-    let what = format!("these services have not merged, and can still land. To stop them, run `muster withdraw {id}`");
-    promotions::none_of(&what, promotion.services.iter().filter(|service| service.is_underway), screen)
+    let underway = promotion.others_underway + promotion.services.iter().filter(|service| service.is_underway).count();
+    if underway == 0 {
+        return rolled_back;
+    }
+    let left = format!(
+        "{} of this promotion can still land. Its sender or an operator can stop that: muster withdraw {id}",
+        describe::counted(underway, "service")
+    );
+    Err(rolled_back.map_or_else(|failure| failure.then(&left), |()| Failure::new(Kind::No, left.clone()).shown()))
 }
 
 async fn roll_back_named(client: &Client, rollback: Rollback, screen: &Screen) -> Result<(), Failure> {

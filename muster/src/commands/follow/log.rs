@@ -200,7 +200,11 @@ fn row(record: &Record, screen: &Screen) -> [String; 6] {
 /// The reason of a failed batch is a code and its message.
 fn reason(record: &Record) -> Option<String> {
     match record.after["fail_code"].as_str() {
-        Some(code) if record.action == "begin_fail" => model::codes::in_words(Some(code), record.reason.as_deref()),
+        Some(code) if record.action == "begin_fail" => {
+            // The log is never rewritten, and its older messages begin with their codes.
+            let message = record.reason.as_deref().map(|text| text.strip_prefix(&format!("{code}: ")).unwrap_or(text));
+            model::codes::in_words(Some(code), message)
+        }
         _ => record.reason.clone(),
     }
 }

@@ -1,8 +1,13 @@
 //! A promotion rests on its source: it ends if its version is rolled back there.
 
+use std::time::Duration;
+
+use local::gitlab::PipelinePlan;
+use muster_tests::deadline::until;
+
 use super::{Shop, path};
 
-const ENDED: &str = "rolled back in";
+const ENDED: &str = "rolled back or replaced by a hold in";
 
 /// Staging has gone from v1 to v2, and production has v1.
 async fn with_v2_in_staging() -> Shop {
@@ -108,4 +113,47 @@ async fn the_version_that_a_rollback_has_restored_can_be_promoted() {
     shop.promote("olga", "cart --yes --wait", 0, "Promoted 1 service").await;
 
     assert_eq!(shop.text("prod/cart"), "imageTag: v2");
+}
+
+#[tokio::test]
+async fn a_revert_by_hand_in_the_source_stops_an_open_batch() {
+    let shop = with_v2_in_staging().await;
+    shop.journey.forge.set_pipeline(PipelinePlan::pass(Duration::from_secs(3_600)));
+    let id = shop.promotion("olga", "cart").await;
+    until("the merge request", async || (shop.journey.forge.merge_requests().len() == 2).then_some(())).await;
+
+    shop.push("staging/cart", "imageTag: v1\n").await;
+
+    shop.expect("olga", &format!("watch {id}"), 1, ENDED).await;
+    assert_eq!(shop.text("prod/cart"), "imageTag: v1");
+}
+
+#[tokio::test]
+async fn a_rollback_in_a_source_that_has_moved_ends_a_proposal() {
+    let shop = with_v2_in_staging().await;
+    let id = shop.promotion("ann", "cart").await;
+    let new_path = "envs/staging/cart/release.yaml";
+    let old_path = path("staging/cart");
+    let moved = [(old_path.as_str(), None), (new_path, Some("imageTag: v2\n"))];
+    shop.journey.forge.push_as("dora", "main", &moved, "Rename").await.expect("a push");
+
+    shop.expect("olga", &format!("set {new_path} imageTag=v1 --hold --wait"), 0, "").await;
+
+    shop.expect("bob", &format!("approve {id} --yes"), 1, ENDED).await;
+}
+
+#[tokio::test]
+async fn an_override_with_the_earlier_version_in_one_region_ends_a_proposal() {
+    let shop = Shop::new(&[]).await;
+    let layout = "environments: [staging, prod]\nservices:\n  - files: ['envs/base/{service}/values.yaml', 'envs/{environment}/{region}/{service}/values.yaml']\n";
+    let [base, eu, us, prod] = ["base", "staging/eu", "staging/us", "prod/ap"].map(|environment| path(&format!("{environment}/cart")));
+    let files = [(&*base, "imageTag: v1\n"), (&eu, "replicas: 1\n"), (&us, "replicas: 1\n"), (&prod, "imageTag: v1\n")];
+    shop.commit(&[&files[..], &[("muster-services.yaml", layout)]].concat()).await;
+    shop.expect("olga", "adopt -m layout", 0, "").await;
+    shop.expect("olga", &format!("set {base} imageTag=v2 --wait"), 0, "").await;
+    let id = shop.promotion("ann", "cart").await;
+
+    shop.expect("olga", &format!("set {us} imageTag=v1 --create --wait"), 0, "").await;
+
+    shop.expect("bob", &format!("approve {id} --yes"), 1, ENDED).await;
 }

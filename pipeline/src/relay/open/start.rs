@@ -57,6 +57,10 @@ impl Relay {
             Followed::Head(head) => head,
             Followed::Awaited(work) => return Err(Stop::WaitsForReader(work)),
         };
+        let work = Box::pin(crate::promotions::follow_sources(self, &project_of(batch), members)).await?;
+        if !work.is_empty() {
+            return Err(Stop::WaitsForReader(work));
+        }
 
         if let Some(code) = branch::stopping_code(&self.store, &batch.partition).await? {
             return Err(Stop::PartitionStopped { code });

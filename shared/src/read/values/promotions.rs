@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use api::sent_promotions::PartOf;
-use model::ids::{OperationId, PartitionKey};
+use model::ids::{BatchId, OperationId, PartitionKey};
 use model::request::PromotionPart;
 use model::rows::FromRow;
 use model::state::OperationStatus;
@@ -25,6 +25,8 @@ pub struct StoredPart {
     pub partition_key: PartitionKey,
     /// `None`: it is a proposal.
     pub status: Option<OperationStatus>,
+    /// It waits for an approval or for its merge.
+    pub is_underway: bool,
 }
 
 /// `$rows` chooses rows of `promotion_part stored_part`.
@@ -34,7 +36,9 @@ macro_rules! select_parts {
             "/* ",
             $name,
             " */ SELECT stored_part.id, stored_part.promotion_id, stored_part.part, \
-                COALESCE(request.partition_key, proposal.partition_key) AS partition_key, request.status FROM ",
+                COALESCE(request.partition_key, proposal.partition_key) AS partition_key, request.status, \
+                COALESCE(request.status IN ({OperationStatus::Waiting}, {OperationStatus::InBatch}), \
+                    proposal.status = {ProposalStatus::Open}) AS is_underway FROM ",
             $rows,
             " LEFT JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = stored_part.id \
             LEFT JOIN proposal FORCE INDEX (PRIMARY) ON proposal.proposal_id = stored_part.id \
@@ -49,6 +53,13 @@ const READ_OF_IDS: &str = select_parts!(
     "JSON_TABLE(?, '$[*]' COLUMNS (id {UUID} PATH '$')) AS asked \
     STRAIGHT_JOIN promotion_part stored_part FORCE INDEX (PRIMARY) ON stored_part.id = asked.id",
     ""
+);
+
+const READ_OF_BATCH: &str = select_parts!(
+    "promotions.read_of_batch",
+    "merge_batch_request claimed FORCE INDEX (idx_batch) \
+    STRAIGHT_JOIN promotion_part stored_part FORCE INDEX (PRIMARY) ON stored_part.id = claimed.operation_id",
+    " AND claimed.batch_id = ?"
 );
 
 const READ_OF_PROMOTION: &str = select_parts!(
@@ -69,6 +80,11 @@ const LIST_WAITING: &str = sql!(
 /// Those of these requests and proposals that belong to a promotion.
 pub async fn of_ids(store: &Store, ids: &[&str]) -> Result<Vec<StoredPart>, StoreError> {
     if ids.is_empty() { Ok(Vec::new()) } else { store.rows(READ_OF_IDS, (json!(ids).to_string(),)).await }
+}
+
+/// As [`of_ids`], for the members of an active batch.
+pub async fn of_batch(store: &Store, batch: BatchId) -> Result<Vec<StoredPart>, StoreError> {
+    store.rows(READ_OF_BATCH, (batch,)).await
 }
 
 /// As [`of_ids`], for an answer.

@@ -192,7 +192,7 @@ impl Review {
         let mut members = Vec::new();
         for Allowed { seen, .. } in allowed {
             let mut request = Request::expiry_revoke(seen.subject.clone(), seen.target.clone());
-            request.reason = Some(self.comment.clone().unwrap_or_else(|| REMOVED.to_owned()));
+            request.reason = Some(self.comment.clone().map_or_else(|| REMOVED.to_owned(), Request::callers_reason));
             request.ordered_by = Some(self.reviewer.person.clone());
             let key = RequestKey::parse(format!("review:{}", seen.id))?;
             members.push(Member {

@@ -65,7 +65,10 @@ pub(super) async fn seen(state: &AdmitState, sight: &Sight<'_>, id: &str) -> Res
 
     let to_decide: BTreeMap<String, String> =
         proposals.iter().filter(|one| one.may_decide).map(|one| (one.proposal_id.clone(), one.hash.clone())).collect();
+    let shown: BTreeSet<&str> = services.iter().map(SentService::id).collect();
+    let is_hidden = |stored: &&StoredPart| stored.promotion_id == first.id && !shown.contains(stored.id.as_str());
     let answer = SentPromotion {
+        others_underway: parts.iter().filter(is_hidden).filter(|stored| stored.is_underway).count(),
         promotion_id: first.id.clone(),
         from: first.from.clone(),
         to: first.to.clone(),

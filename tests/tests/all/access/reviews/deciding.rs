@@ -151,7 +151,7 @@ async fn no_comment_makes_a_removal_look_like_an_offboard() {
     let company = Company::with(&[("ann", "db")], 100).await;
     let body = json!({ "verdict": "remove", "accesses": [company.seen("ann", "db").await], "comment": "muster offboard" });
     assert_eq!(company.send("bob", body).await.each("results", "result"), ["removed"]);
-    assert_eq!(company.world.count("operation WHERE reason = 'muster offboard' AND is_offboard = 0").await, 1);
+    assert_eq!(company.world.count("operation WHERE reason LIKE '_muster offboard_' AND is_offboard = 0").await, 1);
 }
 
 #[tokio::test]
