@@ -6,6 +6,7 @@ import json
 import os
 import pathlib
 import threading
+import urllib.parse
 import urllib.request
 from collections.abc import Iterator
 from typing import Any
@@ -71,7 +72,7 @@ class Repository(Gitea):
         return [entry["path"] for entry in self.api("GET", f"{self.path}/git/trees/main?recursive=true")["tree"]]
 
     def text(self, path: str) -> str:
-        return base64.b64decode(self.api("GET", f"{self.path}/contents/{path}")["content"]).decode()
+        return base64.b64decode(self.api("GET", f"{self.path}/contents/{urllib.parse.quote(path)}")["content"]).decode()
 
     @contextlib.contextmanager
     def unprotected(self) -> Iterator[None]:

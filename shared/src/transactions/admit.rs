@@ -119,7 +119,7 @@ pub struct Admission {
 
 impl Admission {
     /// An admission that has created no target, and asks for no round.
-    pub(crate) fn new(operation: OperationId, status: OperationStatus, created_at: String) -> Self {
+    pub fn new(operation: OperationId, status: OperationStatus, created_at: String) -> Self {
         Self { operation, status, created_at, target_is_new: false, withdraw_requested: false, asks_round: None }
     }
 }

@@ -102,6 +102,7 @@ def a_temporary_role_is_extended_and_the_permanent_one_returns(team: TeamOnServe
         cy.visit("Access", "My accesses")
 
     team.operator.muster(f"grant {CY} lab --role writer --wait")
+    cy.sign_in()
     cy.visit("Access", "My accesses")
     ask_for_admin("Change lab", "1 hour")
     read_until(cy.page, lab.filter(has_text=re.compile(r"admin · ends in \d+ minutes.*, then writer")))

@@ -10,7 +10,6 @@ use crate::error::StoreError;
 use crate::read::view::from_optional_json;
 use crate::sql::sql;
 use crate::store::Store;
-use crate::transactions::admit::Admission;
 
 const READ_GRANT_IN_FORCE: &str = sql!(
     "/* temporary_role.read_grant_in_force */ \
@@ -47,9 +46,9 @@ impl GrantInForce {
         Ok(temporary.zip(self.expires_at).and_then(|(granted, end)| granted.restored_at(end)))
     }
 
-    /// The request by which the earlier state is returning already.
-    pub fn ending(&self) -> Option<Admission> {
-        Some(Admission::new(self.ended_by.clone()?, self.ending_status?, self.ending_since?.to_rfc3339()))
+    /// The request by which the earlier state is returning already, with its status and the time of its admission.
+    pub fn ending(&self) -> Option<(OperationId, OperationStatus, Moment)> {
+        Some((self.ended_by.clone()?, self.ending_status?, self.ending_since?))
     }
 }
 

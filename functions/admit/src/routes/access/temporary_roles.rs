@@ -10,7 +10,7 @@ use shared::read::access::access_list::{AccessFilter, AccessView, accesses};
 use shared::read::access::temporary_role::{GrantInForce, grant_in_force};
 use shared::read::view::Page;
 use shared::store::Store;
-use shared::transactions::admit::{AdmitOutcome, Member, Terms, admit_one};
+use shared::transactions::admit::{Admission, AdmitOutcome, Member, Terms, admit_one};
 
 use crate::AdmitState;
 use crate::admission::outcomes::{Accepted, answer_for};
@@ -39,8 +39,8 @@ pub(crate) async fn end(state: &AdmitState, caller: &Caller, id: &str, http: &Re
         return Err(problems::refused(NO_RIGHT));
     }
 
-    let outcome = if let Some(admission) = grant.ending() {
-        AdmitOutcome::Replayed(admission)
+    let outcome = if let Some((operation, status, since)) = grant.ending() {
+        AdmitOutcome::Replayed(Admission::new(operation, status, since.to_rfc3339()))
     } else {
         let reason = reason.filter(|text| !text.is_empty()).unwrap_or_else(|| USUAL_REASON.to_owned());
         let member = returning(&grant, &access, caller, reason)?;
