@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use api::doubts::Doubts;
 use deploys::charts::{self, Dependency};
+use deploys::inheritance::Texts;
 use model::files::Kind;
 use model::paths::{file_name, is_generated};
 
@@ -20,10 +21,11 @@ pub struct ChartChange<'c> {
 }
 
 /// Why Helm would use another version, by the path of the chart. A chart without such a folder costs no call of its own.
+/// `edited` has the texts after the change, which may also edit an unpacked copy.
 ///
 /// # Errors
 /// The forge did not answer.
-pub async fn other_copies(at: At<'_>, changes: &[ChartChange<'_>]) -> ForgeResult<BTreeMap<String, Doubts>> {
+pub async fn other_copies(at: At<'_>, changes: &[ChartChange<'_>], edited: &Texts) -> ForgeResult<BTreeMap<String, Doubts>> {
     let folders: Vec<String> = changes.iter().map(|change| charts::folder_of_copies(change.path)).collect();
     let existing = at_paths(at, &folders).await?;
 
@@ -37,7 +39,7 @@ pub async fn other_copies(at: At<'_>, changes: &[ChartChange<'_>]) -> ForgeResul
 
         let all = charts::dependencies(&change.after);
         for dependency in charts::new_versions(change.before, &change.after) {
-            let copies = versions_among(at, &entries, &dependency).await?;
+            let copies = versions_among(at, &entries, &dependency, edited).await?;
             doubts.entry(change.path.to_owned()).or_default().extend(dependency.other_copy(change.path, &all, &copies));
         }
     }
@@ -45,12 +47,15 @@ pub async fn other_copies(at: At<'_>, changes: &[ChartChange<'_>]) -> ForgeResul
 }
 
 /// A copy is an archive, or an unpacked folder.
-async fn versions_among(at: At<'_>, entries: &[FolderEntry], dependency: &Dependency) -> ForgeResult<Vec<String>> {
+async fn versions_among(at: At<'_>, entries: &[FolderEntry], dependency: &Dependency, edited: &Texts) -> ForgeResult<Vec<String>> {
     let archived = entries.iter().filter_map(|entry| dependency.version_of_archive(file_name(&entry.path)));
     let mut versions: Vec<String> = archived.map(str::to_owned).collect();
 
     let folders = entries.iter().filter(|entry| entry.kind == Kind::Folder && file_name(&entry.path) == dependency.name);
-    let unpacked = file_ids(at, &folders.map(|entry| format!("{}/Chart.yaml", entry.path)).collect::<Vec<_>>()).await?;
-    versions.extend(texts(at, &Vec::from_iter(unpacked)).await?.iter().flatten().map(|text| charts::version_of_chart(text)));
+    let charts: Vec<String> = folders.map(|entry| format!("{}/Chart.yaml", entry.path)).collect();
+    let unpacked = Vec::from_iter(file_ids(at, &charts).await?);
+    for ((path, _), text) in unpacked.iter().zip(texts(at, &unpacked).await?) {
+        versions.extend(edited.get(path).unwrap_or(&text).as_deref().ok().map(charts::version_of_chart));
+    }
     Ok(versions)
 }

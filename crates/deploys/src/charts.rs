@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 
 use api::doubts::{Code, Doubt};
 use edits::{Edit, Format, Step};
+use model::paths::SERVICES_FILE;
 use model::request::FileEdit;
 use serde_json::Value;
 
@@ -40,6 +41,17 @@ fn top_value(text: &str, key: &str) -> Value {
 
 pub(crate) fn has_app_version(text: &str) -> bool {
     !top_value(text, app_version::KEY).is_null()
+}
+
+/// A doubt if the empty tags of two undeclared environments stand for different versions. `texts` are those of their charts.
+pub fn other_app_version([source, destination]: &[String; 2], texts: [&str; 2]) -> Option<Doubt> {
+    let [new, old] = texts.map(|text| text_of(&top_value(text, app_version::KEY)));
+    (new != old).then(|| {
+        Code::EmptyTag.because(format!(
+            "the empty tags stand for the appVersion of {source} and of {destination}, which differ; \
+             to let Muster copy it, declare the service in {SERVICES_FILE}"
+        ))
+    })
 }
 
 /// The keys below which the values of a chart are those of other charts.

@@ -11,8 +11,9 @@ use model::request::{ChangedPlace, FileEdit};
 use serde_json::Value;
 
 use crate::app_version::is_empty;
-use crate::file::File;
+use crate::file::{File, Files};
 use crate::file_names::CHART;
+use crate::layout::Part;
 use crate::leaves::{self, keys_of, name_of};
 use crate::markers::{MARKER, is_marked};
 use crate::outline::kustomize_image;
@@ -29,7 +30,7 @@ struct Ignored {
     why: &'static str,
 }
 
-const IGNORED: [Ignored; 2] = [
+static IGNORED: [Ignored; 2] = [
     Ignored { version: &["spec", "ref", "tag"], beside: &["semver"], values: &[], why: "semver stands beside it; remove one of them" },
     Ignored {
         version: &["spec", "chart", "spec", "version"],
@@ -54,9 +55,32 @@ pub(crate) fn overwritten(file: &File<'_>, place: &Edit) -> Option<Doubt> {
     })
 }
 
+fn ignorable(place: &Edit) -> Option<&'static Ignored> {
+    let keys = keys_of(&place.at);
+    IGNORED.iter().find(|field| keys.ends_with(field.version))
+}
+
+/// Whether another file can make Flux ignore the value of this edit, as the base does for its patch.
+pub fn may_be_ignored(edit: &Edit) -> bool {
+    matches!(edit.action, Action::Set(_)) && ignorable(edit).is_some()
+}
+
+/// A doubt if Flux ignores the value in each environment that reads its file.
+pub(crate) fn ignored_everywhere(FileEdit { path, edit }: &FileEdit, parts: &[Part], files: &Files<'_>) -> Option<Doubt> {
+    let file = |path: &String| files.get(path.as_str())?.as_ref().ok();
+    let own = file(path)?;
+
+    let mut doubt = None;
+    for chain in parts.iter().flat_map(|part| &part.chains).filter(|chain| chain.is_present && chain.reads(path)) {
+        let layers: Vec<&File<'_>> = chain.files.iter().filter_map(file).collect();
+        doubt = Some(ignored_field(own, edit, &layers)?);
+    }
+    doubt
+}
+
 /// `layers` are the files of the environment, with `file`. A later one overrides an earlier one.
 pub(crate) fn ignored_field(file: &File<'_>, place: &Edit, layers: &[&File<'_>]) -> Option<Doubt> {
-    let field = IGNORED.iter().find(|field| keys_of(&place.at).ends_with(field.version))?;
+    let field = ignorable(place)?;
     let (_, map) = place.at.split_last()?;
     let steps = field.beside.iter().map(|key| Step::Key((*key).to_owned()));
     let beside = Edit { at: map.iter().cloned().chain(steps).collect(), ..place.clone() };

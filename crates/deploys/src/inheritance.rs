@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use api::doubts::Doubts;
 use edits::images::KeyKind;
 use edits::{Edit, Step};
 use model::decide::values::Kept;
@@ -12,6 +13,7 @@ use model::secrets::Patterns;
 use places::Places;
 
 use crate::app_version::is_empty;
+use crate::doubts::ignored_everywhere;
 use crate::file::{File, Files};
 use crate::layout::{Chain, ServiceLayout};
 use crate::outline::kustomize_image;
@@ -41,14 +43,26 @@ impl Readers {
 
     /// What the environments get from these texts.
     pub fn table(&self, texts: &Texts, places: &Places, patterns: &Patterns) -> Table {
+        let mut known = self.known.clone();
+        known.read(&self.paths, &self.files(texts, places, patterns));
+        Table::new(known)
+    }
+
+    /// The doubts about those of the edits that Flux ignores in these texts.
+    pub fn ignored(&self, edits: &[&FileEdit], texts: &Texts, places: &Places, patterns: &Patterns) -> Doubts {
+        let Some(layout) = &self.known.layout else { return Doubts::new() };
+        let parts = layout.parts(&texts.keys().map(String::as_str).collect());
+        let files = self.files(texts, places, patterns);
+        edits.iter().filter_map(|file| ignored_everywhere(file, &parts, &files)).collect()
+    }
+
+    fn files<'f>(&self, texts: &'f Texts, places: &'f Places, patterns: &'f Patterns) -> Files<'f> {
         let mut files = Files::new();
         for (path, text) in texts {
             let format = self.known.layout.as_ref().and_then(|layout| layout.format_of(path));
             files.insert(path, text.as_ref().map(|text| File::new(path, text, places, patterns, format)).map_err(String::clone));
         }
-        let mut known = self.known.clone();
-        known.read(&self.paths, &files);
-        Table::new(known)
+        files
     }
 }
 

@@ -1,6 +1,6 @@
 //! The comments by which a team lets Flux's image automation write a value: `tag: 1.0.0 # {"$imagepolicy": "apps:shop:tag"}`.
 
-use edits::Edit;
+use edits::{Action, Edit};
 use serde_json::Value;
 
 use crate::file::File;
@@ -42,5 +42,11 @@ pub(crate) fn is_marked(file: &File<'_>, place: &Edit) -> bool {
 
     let whole = Edit { at: whole_value(&place.at).to_vec(), ..place.clone() };
     let Ok(Some(value)) = file.raw_value(&whole) else { return false };
-    keys_of(&whole.at).last().is_some_and(|key| markers.has(key, &value))
+    let Some(key) = keys_of(&whole.at).pop().filter(|key| markers.has(key, &value)) else { return false };
+
+    // Another key can have the same name and the same value. A trial edit shows which line this one has.
+    let probe = Value::from("muster-probe");
+    let edit = Edit { action: Action::Set(probe.clone()), was: None, anchors: true, anchored_value: true, ..file.with_format(&whole) };
+    let applied = edits::apply(file.path, Some(file.text), &[vec![edit]]);
+    applied.outcomes.iter().any(Result::is_err) || applied.text.is_some_and(|text| Markers::of(&text).has(key, &probe))
 }

@@ -62,6 +62,13 @@ fn a_key_that_flux_writes_or_ignores_is_a_doubt() {
 }
 
 #[test]
+fn the_marker_of_another_key_with_the_same_value_is_no_doubt() {
+    let text = "staging:\n  tag: 1.5.0 # {\"$imagepolicy\": \"a:b:tag\"}\nprod:\n  tag: 1.5.0\n";
+    let has_doubt = |environment: &str| !doubts(text, &[&set(json!([environment, "tag"]), "1.5.0")]).is_empty();
+    assert_eq!([has_doubt("staging"), has_doubt("prod")], [true, false]);
+}
+
+#[test]
 fn the_base_of_a_patch_shows_that_flux_ignores_its_version() {
     let places = places();
     let object = |name: &str, spec: &str| format!("kind: HelmRelease\nmetadata: {{name: {name}}}\nspec: {{chart: {{spec: {spec}}}}}");

@@ -38,6 +38,8 @@ pub struct Plan {
     pub doubts: Doubts,
     /// It sets only some uses of an image, as the source has them. A round would take that for a mistake.
     pub splits_image: bool,
+    /// Undeclared files of both environments have an empty tag, and would have these charts beside them.
+    pub undeclared_charts: Vec<[String; 2]>,
     pub(super) has_version_in_both: bool,
     /// The names that differ by more than their registries.
     pub other_image: Option<String>,
@@ -130,6 +132,7 @@ impl<'p> Planner<'p> {
             notes: service.notes.clone(),
             doubts: service.doubts.clone(),
             splits_image: false,
+            undeclared_charts: Vec::new(),
             has_version_in_both: false,
             other_image: None,
             trials: BTreeMap::new(),
@@ -204,6 +207,9 @@ impl<'p> Planner<'p> {
             return Ok(());
         }
         for sides in &service.sides {
+            if service.presence.is_none() {
+                plan.undeclared_charts.extend(self.charts_of_empty_tags(sides));
+            }
             if self.compared.insert(sides.clone()) {
                 left::name_unknown_versions(sides, self.files, &self.known, self.direction, plan);
             }

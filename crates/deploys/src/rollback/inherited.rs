@@ -81,7 +81,11 @@ impl Inheritance {
     /// Gives a change that has added a key, or filled an empty tag, the inherited value as its old one, if a rollback has
     /// written that value, or `to` names it. So the next rollback goes further back, as it does for an own value.
     pub fn name_inherited(&self, changes: &mut [Landed], to: Option<&str>) {
-        for change in changes {
+        for at in 0..changes.len() {
+            let change = &changes[at];
+            if is_empty(&change.new) && change.changes_nothing() {
+                continue;
+            }
             let Some((cell, below)) = self.below_at(change, &change.old, Point::Before(change)) else { continue };
             let ran = self.inherited_at(&below, Point::Before(change)).map_or(Value::Null, |inherited| inherited.value);
             let ran = Kept::Value(ran);
@@ -90,9 +94,9 @@ impl Inheritance {
                 .changes_of(&change.path, &change.key)
                 .any(|later| later.is_hold && later.position() > change.position() && later.new == ran);
             if is_returned || to.is_some_and(|to| ran.is_named(to)) {
-                change.old = ran;
+                name_old_value(&mut changes[at..], &ran);
             } else if change.old == Kept::Missing && self.is_added_partner(change, cell, &below) {
-                change.old = change.new.clone();
+                changes[at].old = changes[at].new.clone();
             }
         }
     }
@@ -303,6 +307,24 @@ impl Inheritance {
         let is_older_partner =
             |other: &Landed| are_partners(other, change) && other.merged_at < change.merged_at && other.merge_sha != change.merge_sha;
         change.is_first_value() && (has_added_file || self.history.iter().any(is_older_partner))
+    }
+}
+
+/// Gives the first change this old value. The earlier rows of its empty tag get it too, or they would look like a commit by hand.
+fn name_old_value(changes: &mut [Landed], value: &Kept) {
+    let Some((change, earlier)) = changes.split_first_mut() else { return };
+    change.old = value.clone();
+
+    for row in earlier.iter_mut().filter(|row| row.path == change.path && row.key == change.key) {
+        if !is_empty(&row.new) {
+            return;
+        }
+        let changes_nothing = row.changes_nothing();
+        row.new = value.clone();
+        if !changes_nothing {
+            return;
+        }
+        row.old = value.clone();
     }
 }
 

@@ -11,6 +11,9 @@ use crate::app_version::{self, is_empty};
 use crate::file_names::is_kustomization;
 use crate::outline::Outline;
 
+/// The templates of a chart can take one of these for another empty tag. The first also stands in for the second.
+const FALLBACKS: [&str; 2] = ["global.image.tag", "image.tag"];
+
 /// `by_path` has the positions of the keys of each file. Returns a flaw for each empty tag whose chart cannot be read.
 pub(super) fn resolve(known: &Known, by_path: &BTreeMap<&str, Vec<usize>>, line: &mut Line) -> Vec<Flaw> {
     let key = |layers: &Layers| &known.keys[layers.winner];
@@ -18,7 +21,12 @@ pub(super) fn resolve(known: &Known, by_path: &BTreeMap<&str, Vec<usize>>, line:
     let mut flaws = Vec::new();
     for cell in &mut line.cells {
         let Some((path, chart)) = cell.chain.chart.as_deref().and_then(|path| known.outlines.get_key_value(path)) else { continue };
-        let is_tag = |layers: &Layers| is_tag_of(chart, known, key(layers), is_version);
+        let has_key = |name: &str| {
+            let mut numbers = cell.chain.files.iter().filter_map(|path| by_path.get(path.as_str())).flatten();
+            numbers.any(|number| known.keys[*number].name == name && known.keys[*number].value != Kept::Missing)
+        };
+        let has_fallback = |tag: &Key| FALLBACKS.into_iter().take_while(|name| *name != tag.name).any(has_key);
+        let is_tag = |layers: &Layers| is_tag_of(chart, known, key(layers), is_version) && !has_fallback(key(layers));
         if !is_tag(&cell.value) && !cell.partner.as_ref().is_some_and(is_tag) {
             continue;
         }

@@ -157,3 +157,24 @@ async fn a_broken_chart_and_a_subchart_give_an_empty_tag_no_version() {
     shop.commit(&[(CHART, umbrella), (STAGING, "db: {image: {tag: ''}}\n"), (PROD, "db: {image: {tag: 9.0.0}}\n")]).await;
     shop.promote("olga", "shop --yes", 1, "db.image.tag is 9.0.0 in prod, and staging has no such value").await;
 }
+
+#[tokio::test]
+async fn a_second_empty_tag_may_stand_for_the_first_one() {
+    let with_worker = |version: &str| format!("{}worker:\n  image:\n    tag: \"\"\n", tag(version));
+    let shop = Shop::following("1.16.0", &with_worker("1.4.0"), &with_worker("1.3.0")).await;
+    shop.promote("olga", "shop --yes --wait", 0, "Promoted 1 service").await;
+
+    shop.expect("olga", &format!("set {PROD} worker.image.tag=1.3.0 --wait"), 0, "").await;
+    shop.expect("olga", "rollback shop --env prod --yes", 1, "worker.image.tag would have no value").await;
+}
+
+#[tokio::test]
+async fn undeclared_charts_with_other_app_versions_are_not_the_same() {
+    let files = [created("envs/staging/shop", "2.0.0"), created("envs/prod/shop", "1.0.0")].concat();
+    let values = format!("{EMPTY_TAG}redis: {{image: {{tag: 7.0.0}}}}\n");
+    let mut files = Vec::from_iter(files.into_iter().filter(|(path, _)| path.ends_with("Chart.yaml")));
+    files.extend(["staging/shop", "prod/shop"].map(|service| (super::path(service), values.clone())));
+
+    let shop = Shop::with_created(None, files, &[]).await;
+    shop.promote("olga", "--all --yes", 1, "the empty tags stand for the appVersion of envs/staging/shop/Chart.yaml").await;
+}

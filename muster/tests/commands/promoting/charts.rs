@@ -150,6 +150,13 @@ async fn another_version_in_the_folder_charts_stops_each_command() {
 }
 
 #[tokio::test]
+async fn a_dependency_changes_together_with_its_unpacked_copy() {
+    let copy = "apps/shop/prod/charts/lib/Chart.yaml";
+    let shop = Shop::with_charts(&[chart("prod", "1.0.0")[..1].to_vec(), vec![(copy.to_owned(), library("1.0.0").1)]]).await;
+    shop.expect("olga", &format!("set {copy} version=2.0.0 {CHART} dependencies[name=lib].version=2.0.0 --wait"), 0, "").await;
+}
+
+#[tokio::test]
 async fn an_old_archive_beside_the_new_one_stops_a_promotion() {
     let archives = ["1.0.0", "2.0.0"].map(|version| (format!("apps/shop/prod/charts/lib-{version}.tgz"), "an archive".to_owned()));
     let shop = Shop::with_charts(&[chart("prod", "1.0.0"), chart("staging", "2.0.0"), archives.to_vec()]).await;

@@ -74,7 +74,7 @@ async fn a_patch_with_another_name_than_its_target_is_named_with_that_object() {
 }
 
 #[tokio::test]
-async fn a_version_that_flux_ignores_is_not_promoted() {
+async fn a_version_that_flux_ignores_is_neither_promoted_nor_set() {
     let [from_git, from_registry] = ["GitRepository", "HelmRepository"].map(|kind| release("app", &format!("sourceRef: {{kind: {kind}}}")));
     let patch = release("app", "version: VERSION");
     let files = [
@@ -90,6 +90,10 @@ async fn a_version_that_flux_ignores_is_not_promoted() {
     let services = done["services"].as_array().expect("a list").iter();
     let results = Vec::from_iter(services.map(|one| json!([one["service"], one["doubts"][0]["code"], one["merged"]["status"]])));
     assert_eq!(json!(results), json!([["git", "ignored_field", null], ["plain", null, "MERGED"], ["range", "ignored_field", null]]));
+
+    let set = |service: &str| format!("set apps/{service}/prod/patch.yaml spec.chart.spec.version=3.0.0 --wait");
+    shop.expect("olga", &set("git"), 1, "the chart comes from Git").await;
+    shop.expect("olga", &set("plain"), 0, "").await;
 }
 
 #[tokio::test]

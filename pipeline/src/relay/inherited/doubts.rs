@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use api::doubts::{Doubts, rejection};
 use deploys::charts::{broken_lock, dependency_list, is_of_dependencies};
-use deploys::doubts::{self, charts_around, clears_tag, empty_tag, has_digest, other_uses};
+use deploys::doubts::{self, charts_around, clears_tag, empty_tag, has_digest, may_be_ignored, other_uses};
 use deploys::file::File;
 use deploys::file_names::{is_chart, lock_of};
-use deploys::inheritance::{Texts, results};
+use deploys::inheritance::{Readers, Texts, results};
 use edits::Edit;
 use model::decide::claim::render::{Expelled, Members, Rendered};
 use model::decide::values::{Kept, values_of};
@@ -67,6 +67,7 @@ impl Relay {
         let mut all = Vec::new();
         for Found { member, mut doubts, cleared } in check.in_files(members, rendered) {
             doubts.extend(Box::pin(check.of_charts(member)).await?);
+            doubts.extend(Box::pin(check.of_flux_fields(member)).await?);
             doubts.extend(Box::pin(check.of_cleared_tags(member, &cleared)).await?);
             if !doubts.is_empty() {
                 all.push((member, doubts));
@@ -157,8 +158,30 @@ impl Check<'_> {
                 doubts.extend(broken_lock(chart, [old, new], [text(&before, &lock), text(&after, &lock)]));
             }
         }
-        doubts.extend(other_copies(self.head, &changes).await?.into_values().flatten());
+        doubts.extend(other_copies(self.head, &changes, &after).await?.into_values().flatten());
         Ok(doubts)
+    }
+
+    /// The declared services that read the files of these edits, and their texts after the member.
+    async fn readers_after(&self, member: &Member, edits: &[&FileEdit]) -> Result<Option<(Readers, Texts)>, EffectError> {
+        let store = &self.relay.store;
+        let layouts = ServiceLayouts::read(store).await?;
+        let Some(layout) = layouts.stored(self.scope.partition.as_str()) else { return Ok(None) };
+        let paths: BTreeSet<&str> = edits.iter().map(|file| file.path.as_str()).collect();
+        let Some(mut readers) = layout.readers(store, &paths).await? else { return Ok(None) };
+
+        edits.iter().for_each(|file| readers.add_key(&file.path, &file.edit));
+        let before = texts_at(self.head, &readers.paths).await?;
+        Ok(texts_after(member, self.base, &before).map(|texts| (readers, texts)))
+    }
+
+    async fn of_flux_fields(&self, member: &Member) -> Result<Doubts, EffectError> {
+        let edits: Vec<&FileEdit> = member.1.edits().iter().filter(|file| may_be_ignored(&file.edit)).collect();
+        if edits.is_empty() {
+            return Ok(Doubts::new());
+        }
+        let Some((readers, texts)) = self.readers_after(member, &edits).await? else { return Ok(Doubts::new()) };
+        Ok(readers.ignored(&edits, &texts, self.scope.places, self.scope.secrets))
     }
 
     async fn of_cleared_tags(&self, member: &Member, cleared: &[&FileEdit]) -> Result<Doubts, EffectError> {
@@ -167,21 +190,9 @@ impl Check<'_> {
             return Ok(doubts);
         }
 
-        let store = &self.relay.store;
-        let layouts = ServiceLayouts::read(store).await?;
-        let paths: BTreeSet<&str> = cleared.iter().map(|file| file.path.as_str()).collect();
-        let readers = match layouts.stored(self.scope.partition.as_str()) {
-            Some(layout) => layout.readers(store, &paths).await?,
-            None => None,
-        };
-        let mut has_declared_chart = false;
-        let mut table = None;
-        if let Some(mut readers) = readers {
-            has_declared_chart = readers.paths.iter().any(|path| is_chart(path));
-            cleared.iter().for_each(|file| readers.add_key(&file.path, &file.edit));
-            let after = texts_after(member, self.base, &texts_at(self.head, &readers.paths).await?);
-            table = after.map(|texts| readers.table(&texts, self.scope.places, self.scope.secrets));
-        }
+        let declared = self.readers_after(member, cleared).await?;
+        let has_declared_chart = declared.as_ref().is_some_and(|(readers, _)| readers.paths.iter().any(|path| is_chart(path)));
+        let table = declared.map(|(readers, texts)| readers.table(&texts, self.scope.places, self.scope.secrets));
 
         for file in cleared {
             let mut gets = table.as_ref().map(|table| results(table, file)).unwrap_or_default();

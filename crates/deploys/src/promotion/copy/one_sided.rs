@@ -1,13 +1,16 @@
 //! Names the values that a promotion does not copy: a version that only one environment has, and a setting.
 
 use api::doubts::Code;
+use edits::Step;
 use model::paths::{SERVICES_FILE, file_name};
 use model::request::FileEdit;
 
 use super::{Plan, Planner};
 use crate::app_version::is_empty;
+use crate::file_names::chart_beside;
+use crate::leaves::place_at;
 use crate::promotion::copied::{Copied, is_same_version, is_set};
-use crate::promotion::files::read_last;
+use crate::promotion::files::{read, read_last};
 use crate::promotion::hidden::quoted;
 use crate::promotion::pairs::{Version, Writing};
 use crate::promotion::{Direction, Pair, underway};
@@ -61,6 +64,16 @@ impl Planner<'_> {
             }
         }
         Ok(())
+    }
+
+    /// The paths beside the two files of a guessed service, if they differ, and if both files leave `image.tag` empty.
+    pub(super) fn charts_of_empty_tags(&self, sides: &[Vec<String>; 2]) -> Option<[String; 2]> {
+        let [source, destination] = sides.each_ref().map(|paths| {
+            let tag =
+                FileEdit { path: paths.last()?.clone(), edit: place_at(vec![Step::Key("image".to_owned()), Step::Key("tag".to_owned())]) };
+            read(&tag, self.files).is_ok_and(|value| is_empty(&value)).then(|| chart_beside(&tag.path))
+        });
+        Some([source?, destination?]).filter(|[source, destination]| source != destination)
     }
 
     /// A note, because the environments may differ in a setting.

@@ -1,11 +1,11 @@
-//! Gives a doubt to the services whose charts have a copy of a dependency in another version.
+//! Finds the doubts that only the other files of a chart show: a copy of a dependency, and an undeclared `appVersion`.
 
 use std::collections::BTreeMap;
 
-use deploys::charts::is_of_dependencies;
+use deploys::charts::{is_of_dependencies, other_app_version};
 use deploys::promotion::Plan;
 use pipeline::charts::{ChartChange, other_copies};
-use pipeline::contents::Text;
+use pipeline::contents::{self, Text, file_ids};
 use pipeline::forge::{At, ForgeResult};
 
 use super::reach::Reach;
@@ -28,9 +28,32 @@ pub(super) async fn add_doubts(
         changes.push(ChartChange { path, before, after, generated_paths: &partition.settings.generated_paths });
     }
 
-    let doubts = other_copies(at, &changes).await?;
-    for (_, plan) in plans {
+    let doubts = other_copies(at, &changes, &BTreeMap::new()).await?;
+    for (_, plan) in plans.iter_mut() {
         plan.doubts.extend(plan.edits.iter().filter_map(|file| doubts.get(&file.path)).flatten().cloned());
+    }
+    compare_app_versions(at, reach, plans).await
+}
+
+async fn compare_app_versions(at: At<'_>, reach: &Reach<'_>, plans: &mut [(String, Plan)]) -> ForgeResult<()> {
+    let mut paths: Vec<String> = plans.iter().flat_map(|(_, plan)| &plan.undeclared_charts).flatten().cloned().collect();
+    paths.retain(|path| reach.partition_of(path).is_some());
+    if paths.is_empty() {
+        return Ok(());
+    }
+    let ids = Vec::from_iter(file_ids(at, &paths).await?);
+    let read = contents::texts(at, &ids).await?;
+    let texts: BTreeMap<&String, Text> = ids.iter().map(|(path, _)| path).zip(read).collect();
+
+    for (_, plan) in plans {
+        for charts in &plan.undeclared_charts {
+            let [Some(Ok(source)), Some(Ok(destination))] = charts.each_ref().map(|path| texts.get(path)) else { continue };
+            // If a job has set it, the promotion copies it.
+            let is_copied = plan.edits.iter().any(|file| file.path == charts[1] && edits::place(&file.edit.at) == "appVersion");
+            if !is_copied {
+                plan.doubts.extend(other_app_version(charts, [source.as_str(), destination.as_str()]));
+            }
+        }
     }
     Ok(())
 }
