@@ -2161,7 +2161,7 @@ components:
             approvers: { type: array, items: { type: string } }
         may_decide: { type: boolean }
         may_withdraw: { type: boolean }
-        holds: { type: array, items: { type: string }, description: The later requests that hold one of its keys. }
+        holds: { type: array, items: { type: string }, description: "The requests that hold one of its keys, unless another change has come between." }
     Proposal:
       type: object
       required:

@@ -690,7 +690,14 @@
   file: shared/src/transactions/admit/again.rs
   text: "stored.promotion.as_deref().map(serde_json::from_str).transpose()?"
   replacement: "None"
-  killers: [promoting::sources::a_replaced_promotion_does_not_return_after_a_rollback_in_the_source]
+  killers: [admit::approvals::together::a_value_that_is_sent_again_stays_in_its_promotion]
+
+- id: R-together-writes
+  what: "the decisions are stored, also beside a refused one"
+  file: shared/src/transactions/admit/proposals/decide/together.rs
+  text: "rows.is_empty()"
+  replacement: "true"
+  killers: [admit::approvals::together::a_refused_decision_stops_no_other]
 
 - id: R-deadly-revoke-waits
   what: "the sweep does not repeat a revoke that has ended the process"

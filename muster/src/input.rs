@@ -58,7 +58,7 @@ fn decoded(bytes: &[u8], named: Option<&'static Encoding>) -> Result<Text, Strin
     let invalid = |encoding: &'static Encoding| format!("the file is not valid {} text; save it as UTF-8", encoding.name());
     let read = match unicode_of(bytes) {
         Ok(text) => Text { text: text.into_owned(), guessed: None },
-        Err(encoding) if encoding != UTF_8 || (named.is_none() && has_letter_of_utf_8(bytes)) => return Err(invalid(encoding)),
+        Err(encoding) if encoding != UTF_8 || has_letter_of_utf_8(bytes) => return Err(invalid(encoding)),
         Err(_) => {
             let encoding = named.unwrap_or_else(|| guess(bytes));
             let text = encoding.decode_without_bom_handling_and_without_replacement(bytes).ok_or_else(|| invalid(encoding))?;

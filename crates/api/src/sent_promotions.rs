@@ -50,7 +50,7 @@ pub struct SentService {
     pub approvals: Option<Approvals>,
     pub may_decide: bool,
     pub may_withdraw: bool,
-    /// The later requests that hold one of its keys.
+    /// The requests that hold one of its keys, unless another change has come between.
     pub holds: Vec<String>,
 }
 

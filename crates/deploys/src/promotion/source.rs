@@ -37,8 +37,7 @@ pub fn in_source(copied: &Copied) -> Vec<PromotedVersion> {
 pub fn rolled_back_in_source(part: &PromotionPart, history: &[&Landed], holds: &[&Mark]) -> Option<String> {
     let PromotionPart { from, since, .. } = part;
     let (source, who) = part.sources.iter().find_map(|source| Some((source, taken_back_by(source, *since, history, holds)?)))?;
-    let by = if who.is_empty() { String::new() } else { format!(" by {who}") };
-    Some(format!("{} was rolled back or replaced by a hold in {from}{by}", source.version))
+    Some(format!("{} has taken {} out of {from}", if who.is_empty() { "a commit" } else { who }, source.version))
 }
 
 /// Who has rolled the version back. Empty: a commit without a known author.

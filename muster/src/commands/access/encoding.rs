@@ -36,7 +36,7 @@ pub fn confirm(sheet: &Sheet, guessed: Option<&'static Encoding>, screen: &Scree
     }
     Err(format!(
         "the file is not Unicode, so Muster is not sure of its letters. {found}. If that is right, add --encoding {name}; \
-         otherwise save the sheet as \"CSV UTF-8\""
+         otherwise name another encoding, such as windows-1250, or save the sheet as \"CSV UTF-8\""
     ))
 }
 

@@ -105,7 +105,7 @@ pub async fn release(client: &Client, release: Release, screen: &Screen) -> Resu
     {
         let ids: BTreeSet<String> = promotion.services.iter().flat_map(|service| service.holds.clone()).collect();
         if ids.is_empty() {
-            return Err(Failure::new(Kind::NotFound, "no key of this promotion is held. List the holds: muster holds"));
+            return Err(Failure::new(Kind::NotFound, "no hold follows this promotion. List the holds: muster holds"));
         }
         return end(client, &Served::read(client, which.target.as_deref()).await?, ids, reason, screen).await;
     }

@@ -182,7 +182,8 @@ pub async fn rollback(client: &Client, rollback: Rollback, screen: &Screen) -> R
     let id = screen.id(&promotion.promotion_id);
     let mut merged = promotion.services.iter().filter(|service| service.is_merged()).map(|service| service.id().to_owned());
     let Some(named) = merged.next() else {
-        return Err(Failure::new(Kind::NotFound, format!("no service of this promotion has merged. To stop it: muster withdraw {id}")));
+        let next = format!("See its services: muster show {id}\nStop those that wait: muster withdraw {id}");
+        return Err(Failure::new(Kind::NotFound, "no service of this promotion has merged").then(&next));
     };
     let only_key = merged.next();
     let release = format!("muster release {id}");

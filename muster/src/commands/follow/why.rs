@@ -14,6 +14,7 @@ use shared::outbox::kind;
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Client};
 use crate::commands::base::ids::{Id, id_or_batch};
+use crate::commands::base::promotions;
 use crate::commands::base::proposals::{self, RequestOrProposal};
 use crate::commands::base::repository::Served;
 use crate::commands::base::{apply, describe, look};
@@ -27,6 +28,10 @@ pub struct Why {
 }
 
 pub async fn why(client: &Client, why: Why, screen: &Screen) -> Result<(), Failure> {
+    if let Some(promotion) = promotions::find(client, &why.id).await? {
+        screen.answer(&promotion.json, |screen| promotions::show(&promotion, screen));
+        return Ok(());
+    }
     match id_or_batch(client, &why.id).await? {
         Id::Batch(number) => of_batch(client, &number, screen).await,
         Id::RequestOrProposal(id) => of_request(client, &id, screen).await,

@@ -71,6 +71,18 @@ async fn a_decision_covers_only_what_its_approver_may_decide_and_has_seen() {
 }
 
 #[tokio::test]
+async fn an_old_promotion_releases_no_hold_of_a_later_one() {
+    let shop = with_services(&["cart"]).await;
+    let old = shop.promotion("olga", "cart --wait").await;
+    shop.push("staging/cart", "imageTag: v3\n").await;
+    let new = shop.promotion("olga", "cart --wait").await;
+    shop.expect("olga", &format!("rollback {new} --yes --wait"), 0, "").await;
+
+    shop.expect("olga", &format!("release {old}"), 4, "no hold follows this promotion").await;
+    shop.expect("olga", &format!("release {new}"), 0, "Released").await;
+}
+
+#[tokio::test]
 async fn a_withdrawal_ends_the_proposals_and_the_requests_of_a_promotion() {
     let shop = with_services(&["cart", "pay"]).await;
     shop.expect("olga", "pause -m wait", 0, "").await;

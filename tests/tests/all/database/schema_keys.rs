@@ -115,6 +115,7 @@ async fn every_table_has_a_version_except_append_only_tables() {
         "merge_tally",
         "operation_content",
         "owner",
+        "promotion_part",
         "request_path",
         "review",
         "revoke_key",

@@ -67,7 +67,8 @@ fn revoking(key: &str, subject: &str) -> Value {
 fn assert_repeats(again: &Value, first: &Value) {
     let mut expected = first.clone();
     let detail = first["detail"].as_str().expect("a problem");
-    expected["detail"] = json!(format!("{detail}. This is the first answer to this Idempotency-Key; to ask again, use a new key"));
+    expected["detail"] =
+        json!(format!("{detail}. This is the first answer to this Idempotency-Key; to ask again, use a new key (command line: --key)"));
     expected["duplicate"] = json!(true);
     assert_eq!(again, &expected);
 }

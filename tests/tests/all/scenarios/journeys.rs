@@ -77,8 +77,8 @@ async fn a_single_bad_request_fails_with_a_link_to_its_pipeline() {
     let batch = journey.claimed().await;
     journey.settle_until(batch, Progress::Failed).await;
     assert_eq!((journey.status_of(&request).await.as_str(), journey.binding_of("alice", "db").await.as_str()), ("FAILED", "FAILED"));
-    let message: String = journey.world.scalar("SELECT message FROM operation", ()).await;
-    assert!(message.contains("pipeline_failed") && message.contains("/pipelines/"), "{message}");
+    let (code, message): (String, String) = journey.world.rows("SELECT code, message FROM operation", ()).await.remove(0);
+    assert!(code == "pipeline_failed" && message.contains("/pipelines/"), "{message}");
     assert_eq!(journey.file_on_main("access/db/alice.json"), None);
     journey.world.assert_invariants().await;
 }

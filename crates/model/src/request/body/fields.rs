@@ -55,7 +55,8 @@ impl<'j, 'p> Fields<'j, 'p> {
     pub fn flag(&mut self, name: &str) -> bool {
         let Some(text) = self.filled(name) else { return false };
         let flag = text.get().trim_matches('"').trim().to_lowercase().parse();
-        keep(self.problems, flag.map_err(|_| InputError::invalid(name, format!("{name} is {:.40}; send true or false", text.get()))))
+        let field = format!("{}{name}", self.of);
+        keep(self.problems, flag.map_err(|_| InputError::invalid(&field, format!("{field} is {:.40}; send true or false", text.get()))))
             .unwrap_or_default()
     }
 

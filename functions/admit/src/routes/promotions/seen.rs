@@ -6,6 +6,7 @@ use adapters::problem::Problem;
 use api::proposals::{Decision, ProposalAnswer};
 use api::requests::RequestAnswer;
 use api::sent_promotions::{Approvals, PartOf, SentPromotion, SentService};
+use model::decide::values::changed::Landed;
 use model::decide::values::order::Mark;
 use model::ids::{OperationId, PartitionKey, ProposalId, TargetKey};
 use model::request::canonical;
@@ -14,7 +15,7 @@ use serde_json::json;
 use shared::read::admit::{proposal_view, requests as stored_requests};
 use shared::read::marks;
 use shared::read::values::promotions::{self, StoredPart};
-use shared::read::values::{self, LISTED_MAX};
+use shared::read::values::{self, LISTED_MAX, rollbacks};
 use shared::{Store, StoreError};
 
 use crate::AdmitState;
@@ -113,7 +114,7 @@ async fn seen_proposals(state: &AdmitState, sight: &Sight<'_>, parts: &[StoredPa
     proposals::with_values(state, sight, views).await
 }
 
-/// The requests that have begun to hold a key of this one after its merge.
+/// The requests that hold a key of this one, unless another change has come between. So an old id ends no hold of a later incident.
 async fn later_holds(store: &Store, sight: &Sight<'_>, request: &RequestAnswer, all: &[Mark]) -> Result<Vec<String>, StoreError> {
     let is_in_file = |hold: &&Mark| request.values.iter().any(|value| value.path == hold.path);
     let mut holds: Vec<&Mark> = all.iter().filter(is_in_file).filter(|hold| sight.may(Act::ReadHold, &About::hold(hold))).collect();
@@ -122,11 +123,16 @@ async fn later_holds(store: &Store, sight: &Sight<'_>, request: &RequestAnswer, 
     }
 
     let merged = values::of_merged(store, &OperationId::parse(request.operation_id.as_str())?).await?;
-    holds.retain(|hold| {
-        merged
-            .iter()
-            .any(|value| value.partition_key == hold.partition_key && value.merged_at < hold.created_at && hold.touches_value(value))
-    });
+    let Some(first) = merged.first() else { return Ok(Vec::new()) };
+    let keys = merged.iter().map(|value| (value.path.as_str(), value.key.as_str())).collect();
+    let history = rollbacks::history(store, &first.partition_key, &keys).await?;
+
+    let follows = |hold: &Mark, value: &Landed| {
+        let is_between = |change: &Landed| change.position() > value.position() && change.merged_at < hold.created_at;
+        let was_replaced = history.iter().any(|change| !change.is_hold && is_between(change) && hold.touches_value(change));
+        value.partition_key == hold.partition_key && value.merged_at < hold.created_at && hold.touches_value(value) && !was_replaced
+    };
+    holds.retain(|hold| merged.iter().any(|value| follows(hold, value)));
     let ids: BTreeSet<String> = holds.iter().map(|hold| hold.operation_id.to_string()).collect();
     Ok(ids.into_iter().collect())
 }

@@ -1,8 +1,9 @@
-//! Several decisions of one person in one transaction.
+//! The proposals and requests of a promotion, and several decisions of one person in one transaction.
 
 use model::state::OwnerVerdict;
-use shared::transactions::admit::AdmitOutcome;
 use shared::transactions::admit::proposals::{Decide, DecideTogether};
+use shared::transactions::admit::withdraw::{WaitingEnd, Withdraw};
+use shared::transactions::admit::{AdmitOutcome, SendAgain};
 
 use super::*;
 
@@ -62,4 +63,19 @@ async fn a_refused_decision_stops_no_other() {
     let admitted: Vec<String> = world.rows("SELECT subject_id FROM operation", ()).await;
     assert_eq!(admitted, ["gus@example.com"]);
     assert_eq!(state(&world, &proposals[1]).await, "OPEN");
+}
+
+#[tokio::test]
+async fn a_value_that_is_sent_again_stays_in_its_promotion() {
+    let world = World::new().await;
+    let promoted = world.admitted(deploy(1, true)).await;
+    let edit = json!({ "path": "access/apps/prod.yaml", "at": ["s1", "tag"], "set": "v3" });
+    let newer = json!({ "action": "change", "change": { "edits": [edit] } });
+    let newer = world.admitted(Request::parse(newer.to_string().as_bytes()).expect("a request")).await;
+    let _ = world.run(&Withdraw { operation: newer, actor: person(ANN).principal, ending: WaitingEnd::Withdrawn }).await;
+
+    let _ = world.run(&SendAgain { replaced: vec![promoted], operation: OperationId::new() }).await;
+
+    let parts: Vec<u64> = world.rows("SELECT COUNT(*) FROM promotion_part GROUP BY promotion_id", ()).await;
+    assert_eq!(parts, [2]);
 }
