@@ -7,8 +7,12 @@ use serde_json::{Value, json};
 use crate::running::Server;
 
 /// The files that the examples change.
-const FILES: [(&str, Option<&str>); 2] =
-    [("apps/shop.yaml", Some("image:\n  tag: v1\n")), ("teams/core.yaml", Some("members:\n  - ben@example.com  # lead\nowner: dan\n"))];
+const FILES: [(&str, Option<&str>); 4] = [
+    ("apps/shop.yaml", Some("image:\n  tag: v1\n")),
+    ("apps/staging/cart.yaml", Some("image:\n  tag: v1\n")),
+    ("apps/production/cart.yaml", Some("image:\n  tag: v1\n")),
+    ("teams/core.yaml", Some("members:\n  - ben@example.com  # lead\nowner: dan\n")),
+];
 
 struct Example {
     origin: String,
@@ -65,6 +69,7 @@ async fn each_example_of_a_request_lands_and_each_other_example_is_accepted() {
     journey.world.sql(r#"UPDATE merge_partition SET allowed_prefixes = '["access/", "apps/", "teams/"]'"#, ()).await;
     journey.forge.push_as("dora", "main", &FILES, "Add files").await.expect("a commit");
     let server = Server::start(&journey, &[]).await;
+    assert_eq!(server.run(&["adopt", "--reason", "find the services"]).await.code, Some(0));
     let examples: Vec<Example> = of_manual().into_iter().chain(of_description()).collect();
     assert!(examples.len() > 10, "the search finds only {} examples", examples.len());
 
