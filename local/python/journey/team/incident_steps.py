@@ -111,6 +111,8 @@ def a_temporary_role_is_extended_and_the_permanent_one_returns(team: TeamOnServe
     look(cy.page, "extended role")
     same(json.loads(team.repository.text(ENTRY))["attributes"], {"role": "admin"})
 
-    team.database.rows(f"UPDATE {DATABASE}.binding SET expires_at = expires_at - INTERVAL 2 HOUR WHERE target_key = 'lab'")
+    # The requests come first: if the first hour had not passed too, Muster would return to that role.
+    for table in ("operation", "binding"):
+        team.database.rows(f"UPDATE {DATABASE}.{table} SET expires_at = expires_at - INTERVAL 2 HOUR WHERE target_key = 'lab'")
     read_until(cy.page, lab.filter(has_text="writer · no end"))
     same(json.loads(team.repository.text(ENTRY))["attributes"], {"role": "writer"})
