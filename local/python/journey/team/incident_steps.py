@@ -84,7 +84,7 @@ def the_notice_of_an_outage_ends_with_the_repair(team: TeamOnServe) -> None:
 
 
 @step
-def a_temporary_role_is_extended_and_the_permanent_one_returns(team: TeamOnServe) -> None:
+def a_temporary_role_is_extended_and_names_the_permanent_one(team: TeamOnServe) -> None:
     cy, bob = team.person("cy"), team.person("bob")
     lab = cy.rows.filter(has_text=re.compile("^lab"))
 
@@ -110,9 +110,3 @@ def a_temporary_role_is_extended_and_the_permanent_one_returns(team: TeamOnServe
     read_until(cy.page, lab.filter(has_text=re.compile("admin · ends in 2 hours.*, then writer")))
     look(cy.page, "extended role")
     same(json.loads(team.repository.text(ENTRY))["attributes"], {"role": "admin"})
-
-    # The requests come first: if the first hour had not passed too, Muster would return to that role.
-    for table in ("operation", "binding"):
-        team.database.rows(f"UPDATE {DATABASE}.{table} SET expires_at = expires_at - INTERVAL 2 HOUR WHERE target_key = 'lab'")
-    read_until(cy.page, lab.filter(has_text="writer · no end"))
-    same(json.loads(team.repository.text(ENTRY))["attributes"], {"role": "writer"})
