@@ -54,7 +54,7 @@ async fn a_version_that_only_the_destination_has_beside_its_files_is_named_at_on
     shop.promote("olga", "shop --dry-run", 0, "Note: apps/units/shop/hotfix/kustomization.yaml has a version").await;
 
     shop.commit(&[("apps/units/shop/prod/us/kustomization.yaml", pin)]).await;
-    shop.promote("olga", "shop --yes --wait", 1, "prod/us/kustomization.yaml has a version that Muster has not compared").await;
+    shop.promote("olga", "shop --yes --wait", 1, "prod/us/kustomization.yaml images[name=shop].newTag is 0.9.0 in prod").await;
     let done = shop.promote("olga", "shop --yes --wait --anyway", 0, "Warning: apps/units/shop/prod/us/kustomization.yaml").await;
     assert!(done.out.contains("Promoted 1 service") && done.out.contains("may still differ in: shop"), "{done:?}");
 }
