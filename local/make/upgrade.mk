@@ -4,9 +4,12 @@
 
 RELEASE := 55b4ef78
 RELEASE_BINARY ?= .muster/muster-$(RELEASE)
-test-release: $(RELEASE_BINARY) ## Run the last release on today's schema; builds it from Git, unless RELEASE_BINARY names it
-	@$(MUSTER) tools nextest
+test-release: $(RELEASE_BINARY) ## Run the last release on today's schema, and upgrade it by the changelog's steps; builds it from Git, unless RELEASE_BINARY names it
+	@$(MUSTER) tools nextest stack browser sql
 	@RELEASE_BINARY='$(abspath $(RELEASE_BINARY))' $(MUSTER) with-mysql -- cargo nextest run --workspace --test commands --profile long --no-tests=fail --run-ignored only -E 'test(/^last_release::/)'
+	@$(VENV_PYTHON) browser.chromium
+	@env -u DATABASE_URL -u TEST_GITEA $(MUSTER) with-mysql -- $(MUSTER) with-gitea -- \
+		$(VENV_PYTHON) journey.upgrade --release '$(RELEASE_BINARY)' --muster "$${CARGO_TARGET_DIR:-target}/debug/muster"
 
 .muster/muster-$(RELEASE):
 	@git cat-file -e '$(RELEASE)^{commit}' || { echo 'fetch the whole history with `git fetch --unshallow`, or set RELEASE_BINARY'; exit 1; }
