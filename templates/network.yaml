@@ -4,7 +4,7 @@
 AWSTemplateFormatVersion: "2010-09-09"
 Description: >-
   Network and database for Muster: a VPC, one NAT gateway, and RDS for MySQL in two zones.
-  With the defaults, they cost about 90 USD a month.
+  They cost money each month: see docs/reference/STACK.md#costs.
 
 Parameters:
   AddressRange:
