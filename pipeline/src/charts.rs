@@ -1,15 +1,19 @@
-//! Reads the copies of dependencies that a chart has in its folder `charts/`.
+//! Reads the folders of a chart: the copies of dependencies in `charts/`, and `templates/`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use api::doubts::Doubts;
+use api::doubts::{Doubt, Doubts};
 use deploys::charts::{self, Dependency};
+use deploys::doubts::FollowedChart;
 use deploys::inheritance::Texts;
 use model::files::Kind;
 use model::paths::{file_name, is_generated};
 
 use crate::contents::{at_paths, file_ids, texts};
 use crate::forge::{At, Depth, FolderEntry, ForgeResult};
+
+/// Of a chart with more templates, Muster reads none.
+const TEMPLATES_MAX: usize = 200;
 
 /// A `Chart.yaml` whose dependencies get new versions.
 pub struct ChartChange<'c> {
@@ -58,4 +62,26 @@ async fn versions_among(at: At<'_>, entries: &[FolderEntry], dependency: &Depend
         versions.extend(edited.get(path).unwrap_or(&text).as_deref().ok().map(charts::version_of_chart));
     }
     Ok(versions)
+}
+
+/// A doubt for each of these empty tags that the templates of its chart do not replace by `appVersion`.
+///
+/// # Errors
+/// The forge did not answer.
+pub async fn other_defaults(at: At<'_>, tags: &BTreeSet<FollowedChart>) -> ForgeResult<BTreeMap<FollowedChart, Doubt>> {
+    let mut by_folder = BTreeMap::<String, Vec<&FollowedChart>>::new();
+    for tag in tags {
+        by_folder.entry(tag.folder()).or_default().push(tag);
+    }
+
+    let mut doubts = BTreeMap::new();
+    for (folder, tags) in by_folder {
+        let entries = at.forge.list_folder(at.project, at.commit, &folder, Depth::All).await?;
+        let files: Vec<(String, String)> =
+            entries.into_iter().filter(|entry| entry.kind == Kind::File).map(|entry| (entry.path, entry.blob_id)).collect();
+        let read = if files.len() > TEMPLATES_MAX { Vec::new() } else { texts(at, &files).await? };
+        let templates: Vec<&str> = read.iter().filter_map(|text| text.as_deref().ok()).collect();
+        doubts.extend(tags.into_iter().filter_map(|tag| Some((tag.clone(), tag.doubt(&templates)?))));
+    }
+    Ok(doubts)
 }

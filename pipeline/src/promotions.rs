@@ -64,8 +64,12 @@ async fn on_branch_of(store: &Store, partition: &PartitionKey, parts: &[Promotio
     let branches = Branches::read(store).await?;
     let branch = branches.of(partition);
     // Before the history, because a hold can merge between both reads.
-    let mut holds = marks::holds(store).await?;
-    holds.retain(|hold| hold.stage() != Stage::Landed && branches.of(&hold.partition_key) == branch);
+    let marks = marks::of_paths(store, &source_files(parts)).await?;
+    let is_unmerged_hold = |mark: &&Mark| match mark.stage() {
+        Stage::Proposed => mark.holds,
+        stage => stage != Stage::Landed && mark.is_hold_in_force(&marks),
+    };
+    let holds: Vec<&Mark> = marks.iter().filter(is_unmerged_hold).filter(|hold| branches.of(&hold.partition_key) == branch).collect();
 
     let mut keys: BTreeMap<String, Vec<KnownKey>> = BTreeMap::new();
     for key in values::keys_of_files(store, &source_files(parts)).await? {
@@ -92,7 +96,7 @@ async fn on_branch_of(store: &Store, partition: &PartitionKey, parts: &[Promotio
             }
         }
         let history: Vec<&Landed> = paths.iter().filter_map(|path| histories.get(path)).flatten().collect();
-        let holds: Vec<&Mark> = holds.iter().filter(|hold| paths.contains(hold.path.as_str())).collect();
+        let holds: Vec<&Mark> = holds.iter().copied().filter(|hold| paths.contains(hold.path.as_str())).collect();
         sentences.push(rolled_back_in_source(part, &history, &holds));
     }
     Ok(sentences)

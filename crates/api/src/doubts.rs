@@ -15,24 +15,40 @@ pub struct Doubt {
 
 pub type Doubts = BTreeSet<Doubt>;
 
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(tag = "action", rename = "try_change", deny_unknown_fields)]
+pub struct TryChange {
+    pub target_key: String,
+    /// The member `change` of a request as a JSON text, because many readers of JSON turn `1.10` into `1.1`.
+    pub change: String,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+pub struct TriedChange {
+    /// Also those that the change accepts.
+    pub doubts: Doubts,
+}
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Code {
-    /// Two Kubernetes objects may be one, because a patch need not have the name of its target.
+    /// Muster cannot tell which Kubernetes objects a patch changes.
     UnclearObject,
     /// An image or a chart of the service keeps another version.
     StaysBehind,
     /// A file or a key may hold a version, and Muster has not compared it.
     NotCompared,
-    /// Helm takes the `appVersion` of a chart that Muster does not know.
+    /// Helm takes the `appVersion` of a chart that Muster does not know, or the templates of the chart take another default.
     EmptyTag,
     /// Flux does not read the key.
     IgnoredField,
+    /// Each environment gets the key from a later file.
+    Overridden,
     /// Flux writes the key too.
     Overwritten,
     /// The folder `charts/` has another version of the dependency.
     ChartCopy,
-    /// `Chart.lock` would no longer fit.
+    /// `Chart.lock` would not fit.
     ChartLock,
     /// The tag `latest` names no fixed image.
     MovingTag,

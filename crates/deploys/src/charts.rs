@@ -89,8 +89,6 @@ fn is_exact(version: &str) -> bool {
 }
 
 /// Whether `helm dependency build` accepts this lock for this chart.
-///
-/// A caller refuses a change only if the files fit before it. So a form that Muster does not know stops nothing.
 pub fn fits(lock: &str, chart: &str) -> bool {
     let wanted = dependency_list(chart);
     // Helm replaces the short name of a repository by an address that only the user's machine knows.
@@ -104,14 +102,9 @@ pub fn fits(lock: &str, chart: &str) -> bool {
     locked.len() == wanted.len() && locked.iter().zip(&wanted).all(is_locked)
 }
 
-/// A doubt if the change of a chart makes Helm refuse its lock. Each array has the text before and after the change.
-///
-/// A team whose lock is outdated already does not rely on it.
-pub fn broken_lock(path: &str, [old, new]: [&str; 2], [old_lock, new_lock]: [Option<&str>; 2]) -> Option<Doubt> {
-    let lock = lock_of(path)?;
-    if !fits(old_lock?, old) || new_lock.is_some_and(|text| fits(text, new)) {
-        return None;
-    }
+/// A doubt if Helm would refuse the lock of this chart.
+pub fn unfit_lock(path: &str, chart: &str, lock_text: &str) -> Option<Doubt> {
+    let lock = lock_of(path).filter(|_| !fits(lock_text, chart))?;
     Some(Code::ChartLock.because(format!(
         "{lock} would not fit the dependencies of {path}, so Helm would refuse the chart; \
          change both by a commit, or let a bot write the lock (`muster partition set --generated`)"

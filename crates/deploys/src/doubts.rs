@@ -1,5 +1,8 @@
 //! Finds the edits that would have no effect, or half an effect. A round and the plan of a promotion both ask here.
 
+mod environments;
+pub(crate) mod patches;
+mod templates;
 mod uses;
 
 use api::doubts::{Code, Doubt, Doubts};
@@ -11,12 +14,13 @@ use model::request::{ChangedPlace, FileEdit};
 use serde_json::Value;
 
 use crate::app_version::is_empty;
-use crate::file::{File, Files};
+use crate::file::File;
 use crate::file_names::CHART;
-use crate::layout::Part;
 use crate::leaves::{self, keys_of, name_of};
 use crate::markers::{MARKER, is_marked};
 use crate::outline::kustomize_image;
+pub use environments::Environments;
+pub use templates::FollowedChart;
 pub(crate) use uses::Use;
 pub use uses::other_uses;
 
@@ -61,21 +65,8 @@ fn ignorable(place: &Edit) -> Option<&'static Ignored> {
 }
 
 /// Whether another file can make Flux ignore the value of this edit, as the base does for its patch.
-pub fn may_be_ignored(edit: &Edit) -> bool {
+fn may_be_ignored(edit: &Edit) -> bool {
     matches!(edit.action, Action::Set(_)) && ignorable(edit).is_some()
-}
-
-/// A doubt if Flux ignores the value in each environment that reads its file.
-pub(crate) fn ignored_everywhere(FileEdit { path, edit }: &FileEdit, parts: &[Part], files: &Files<'_>) -> Option<Doubt> {
-    let file = |path: &String| files.get(path.as_str())?.as_ref().ok();
-    let own = file(path)?;
-
-    let mut doubt = None;
-    for chain in parts.iter().flat_map(|part| &part.chains).filter(|chain| chain.is_present && chain.reads(path)) {
-        let layers: Vec<&File<'_>> = chain.files.iter().filter_map(file).collect();
-        doubt = Some(ignored_field(own, edit, &layers)?);
-    }
-    doubt
 }
 
 /// `layers` are the files of the environment, with `file`. A later one overrides an earlier one.

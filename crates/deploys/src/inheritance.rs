@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api::doubts::Doubts;
 use edits::images::KeyKind;
 use edits::{Edit, Step};
 use model::decide::values::Kept;
@@ -13,7 +12,6 @@ use model::secrets::Patterns;
 use places::Places;
 
 use crate::app_version::is_empty;
-use crate::doubts::ignored_everywhere;
 use crate::file::{File, Files};
 use crate::layout::{Chain, ServiceLayout};
 use crate::outline::kustomize_image;
@@ -43,20 +41,16 @@ impl Readers {
 
     /// What the environments get from these texts.
     pub fn table(&self, texts: &Texts, places: &Places, patterns: &Patterns) -> Table {
+        self.table_of(&self.files(texts, places, patterns))
+    }
+
+    pub(crate) fn table_of(&self, files: &Files<'_>) -> Table {
         let mut known = self.known.clone();
-        known.read(&self.paths, &self.files(texts, places, patterns));
+        known.read(&self.paths, files);
         Table::new(known)
     }
 
-    /// The doubts about those of the edits that Flux ignores in these texts.
-    pub fn ignored(&self, edits: &[&FileEdit], texts: &Texts, places: &Places, patterns: &Patterns) -> Doubts {
-        let Some(layout) = &self.known.layout else { return Doubts::new() };
-        let parts = layout.parts(&texts.keys().map(String::as_str).collect());
-        let files = self.files(texts, places, patterns);
-        edits.iter().filter_map(|file| ignored_everywhere(file, &parts, &files)).collect()
-    }
-
-    fn files<'f>(&self, texts: &'f Texts, places: &'f Places, patterns: &'f Patterns) -> Files<'f> {
+    pub(crate) fn files<'f>(&self, texts: &'f Texts, places: &'f Places, patterns: &'f Patterns) -> Files<'f> {
         let mut files = Files::new();
         for (path, text) in texts {
             let format = self.known.layout.as_ref().and_then(|layout| layout.format_of(path));

@@ -30,6 +30,7 @@ use api::promotions::State;
 pub use copied::Copied;
 pub use copy::{Plan, Planner};
 pub use doubts::{History, hotfix, received, rolled_back, unapplied};
+pub(crate) use names::image_at;
 pub use pairs::{Pair, Selection, Service, select};
 pub use source::{in_source, rolled_back_in_source};
 

@@ -1,5 +1,7 @@
 #![allow(clippy::unwrap_used)]
 
+mod environments;
+
 use edits::Edit;
 use model::secrets::Patterns;
 use places::Places;
@@ -17,10 +19,14 @@ fn places() -> Places {
 }
 
 fn doubts(text: &str, edits: &[&Edit]) -> String {
+    doubts_in("a.yaml", text, edits)
+}
+
+fn doubts_in(path: &str, text: &str, edits: &[&Edit]) -> String {
     let places = places();
-    let file = File::new("a.yaml", text, &places, Patterns::NONE, None);
+    let file = File::new(path, text, &places, Patterns::NONE, None);
     let mut doubts = of_edits(&file, edits);
-    doubts.extend(other_uses(&file, edits, edits));
+    doubts.extend(other_uses(&file, edits, edits, None));
     api::doubts::in_words(&doubts)
 }
 
@@ -81,4 +87,12 @@ fn the_base_of_a_patch_shows_that_flux_ignores_its_version() {
         let base = File::new("base.yaml", &base, &places, Patterns::NONE, None);
         assert_eq!(ignored_field(&patch, &version, &[&base, &patch]).is_some(), is_ignored, "{name}");
     }
+}
+
+#[test]
+fn two_keys_in_the_values_of_one_service_are_uses_of_one_image() {
+    let text = "api: {image: {repository: r/shop, tag: v1}}\nworker: {image: {repository: r/shop, tag: v1}}";
+    let api = set(json!(["api", "image", "tag"]), "v2");
+    assert!(doubts_in("envs/prod/shop/values.yaml", text, &[&api]).contains("as worker.image.tag, which would stay behind"));
+    assert_eq!(doubts_in("envs/prod/values.yaml", text, &[&api]), "");
 }

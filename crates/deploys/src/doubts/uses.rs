@@ -2,16 +2,19 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api::doubts::{Code, Doubts};
+use api::doubts::{Code, Doubt, Doubts};
 use edits::images::{ImageRef, KeyKind};
 use edits::{Action, Edit};
 use model::decide::values::stages::stage;
+use model::paths::file_name;
 use model::request::ChangedPlace;
 
 use crate::deployed::each_version;
 use crate::file::File;
+use crate::layout::ServiceLayout;
 use crate::leaves::{Leaf, keys_of, text_of};
 use crate::outline::is_set_by_kustomize;
+use crate::table::name_of_file;
 use crate::versions::whole_value;
 
 /// Other uses that a doubt names.
@@ -53,7 +56,7 @@ impl Use {
         keys_of(&self.place.at).first() == Some(&"image")
     }
 
-    /// Other keys with one image may be those of two tenants, or of two environments.
+    /// In a file of several services, other keys with one image may be those of two tenants.
     fn belongs_to(&self, other: &Self) -> bool {
         let are_containers = is_set_by_kustomize(&self.place) && is_set_by_kustomize(&other.place);
         are_containers || self.is_main() != other.is_main()
@@ -77,12 +80,30 @@ fn image_of(leaf: &Leaf<'_>, place: &Edit) -> Option<(String, String)> {
 /// The environments that its key, its object or its namespace names.
 fn stages_of(leaf: &Leaf<'_>) -> BTreeSet<&'static str> {
     let namespace = leaf.root["metadata"]["namespace"].as_str().unwrap_or_default();
-    let names = format!("{} {} {namespace}", edits::place(leaf.at), leaf.object.unwrap_or_default());
+    stages_in(&format!("{} {} {namespace}", edits::place(leaf.at), leaf.object.unwrap_or_default()))
+}
+
+pub(super) fn stages_in(names: &str) -> BTreeSet<&'static str> {
     names.split(|c: char| !c.is_alphanumeric()).filter_map(stage).map(|(_, name)| name).collect()
 }
 
+/// Whether the layout says so. Without it, that is a file of values whose path names a service.
+fn is_of_one_service(path: &str, layout: Option<&ServiceLayout>) -> bool {
+    match layout.filter(|layout| layout.declared(path).is_some()) {
+        Some(layout) => !layout.readers(path).is_empty(),
+        None => file_name(path).contains("values") && name_of_file(path).is_some(),
+    }
+}
+
+/// `None`: no key stays.
+pub(super) fn left_behind(changed: &str, staying: impl Iterator<Item = String>) -> Option<Doubt> {
+    let keys = Vec::from_iter(staying.take(NAMED_MAX)).join(", ");
+    let words = format!("{changed} has the same image and tag as {keys}, which would stay behind; set them together");
+    (!keys.is_empty()).then(|| Code::StaysBehind.because(words))
+}
+
 /// A doubt for each image of which `own` changes only some uses. `file` has the text before them, and `all` each edit that lands with them.
-pub fn other_uses(file: &File<'_>, own: &[&Edit], all: &[&Edit]) -> Doubts {
+pub fn other_uses(file: &File<'_>, own: &[&Edit], all: &[&Edit], layout: Option<&ServiceLayout>) -> Doubts {
     let mut doubts = Doubts::new();
     let tags = Vec::from_iter(own.iter().filter(|edit| matches!(KeyKind::of_place(&edit.at), KeyKind::Tag | KeyKind::Image)));
     if tags.is_empty() {
@@ -91,15 +112,11 @@ pub fn other_uses(file: &File<'_>, own: &[&Edit], all: &[&Edit]) -> Doubts {
 
     for group in file.uses() {
         let Some(changed) = group.iter().find(|one| tags.iter().any(|edit| one.is_changed_by(edit))) else { continue };
-        let staying = group.iter().filter(|other| changed.belongs_to(other) && !all.iter().any(|edit| edits::collide(edit, &other.place)));
-        let keys: Vec<String> = staying.take(NAMED_MAX).map(|other| ChangedPlace(Some(&other.place)).key()).collect();
-        if !keys.is_empty() {
-            doubts.insert(Code::StaysBehind.because(format!(
-                "{} has the same image and tag as {}, which would stay behind; set them together",
-                ChangedPlace(Some(&changed.place)).in_words(file.path),
-                keys.join(", ")
-            )));
-        }
+        let is_one_service = is_of_one_service(file.path, layout);
+        let together = group.iter().filter(|other| is_one_service || changed.belongs_to(other));
+        let staying = together.filter(|other| !all.iter().any(|edit| edits::collide(edit, &other.place)));
+        let named = ChangedPlace(Some(&changed.place)).in_words(file.path);
+        doubts.extend(left_behind(&named, staying.map(|other| ChangedPlace(Some(&other.place)).key())));
     }
     doubts
 }

@@ -159,7 +159,7 @@ impl Copied {
 /// Empty if the place has no version.
 fn version_at(place: &FileEdit, value: &Kept) -> Vec<PromotedVersion> {
     let version = if is_set(value) { value.in_words() } else { None };
-    Vec::from_iter(version.map(|version| PromotedVersion { version, places: vec![place.clone()] }))
+    Vec::from_iter(version.map(|version| PromotedVersion { version, places: vec![place.clone()], layers: Vec::new() }))
 }
 
 fn value_of(kept: &Kept) -> Option<Value> {
@@ -216,6 +216,9 @@ pub(super) fn with_partners(version: &Version, files: &Files<'_>) -> Result<Vec<
             tag.follow_charts(&layered.followed, files)?;
             if let Some(source) = tag.in_source.first_mut() {
                 source.places.extend(layered.deciding_in_source.iter().cloned());
+                if layered.has_one_source {
+                    source.layers = [&layered.value.places[0][..], &layered.deciding_in_source].concat();
+                }
             }
         }
     }

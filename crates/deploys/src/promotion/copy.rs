@@ -19,6 +19,7 @@ use super::pairs::{Lacking, Service, Version, Writing, has_version};
 use super::settings::{follows_others, is_setting};
 use super::trials::{self, Trial};
 use super::{Direction, Pair, State, guessed, left, names, notes, overrides, underway};
+use crate::doubts::FollowedChart;
 use crate::file::Files;
 use crate::table::{Table, slot_of};
 
@@ -36,8 +37,8 @@ pub struct Plan {
     pub expects: Vec<FileEdit>,
     pub notes: BTreeSet<String>,
     pub doubts: Doubts,
-    /// It sets only some uses of an image, as the source has them. A round would take that for a mistake.
-    pub splits_image: bool,
+    /// The empty tags on whose meaning the result rests. Only the templates of their charts can confirm it.
+    pub followed_charts: BTreeSet<FollowedChart>,
     /// Undeclared files of both environments have an empty tag, and would have these charts beside them.
     pub undeclared_charts: Vec<[String; 2]>,
     pub(super) has_version_in_both: bool,
@@ -57,6 +58,7 @@ impl Plan {
         self.expects.clear();
         self.trials.clear();
         self.doubts.clear();
+        self.followed_charts.clear();
     }
 
     /// For a caller who has not accepted them.
@@ -131,7 +133,7 @@ impl<'p> Planner<'p> {
             expects: Vec::new(),
             notes: service.notes.clone(),
             doubts: service.doubts.clone(),
-            splits_image: false,
+            followed_charts: BTreeSet::new(),
             undeclared_charts: Vec::new(),
             has_version_in_both: false,
             other_image: None,
@@ -173,6 +175,7 @@ impl<'p> Planner<'p> {
         // A version that is in both environments can use the place of one that is not, and then says all about it.
         let mut seen = Vec::new();
         let mut one_sided = Vec::new();
+        let mut is_in_source = service.presence == Some([true, false]) && service.lacking.values().any(|lacking| lacking.has_version);
         for version in &service.versions {
             if !version.is_sure && is_setting(&version.pair, self.files) {
                 plan.notes.extend(self.differing_setting(&version.pair));
@@ -182,6 +185,7 @@ impl<'p> Planner<'p> {
             let copies = with_partners(version, self.files)?;
             let presence = [copies.iter().any(|one| is_set(&one.new)), copies.iter().any(|one| one.old != Kept::Missing)];
             plan.presence = [plan.presence[0] || presence[0], plan.presence[1] || presence[1]];
+            is_in_source |= presence[0];
             if presence == [true; 2] {
                 plan.has_version_in_both = true;
                 seen.extend(copies.iter().map(|one| one.pair.clone()));
@@ -201,9 +205,7 @@ impl<'p> Planner<'p> {
         }
 
         if !plan.has_version_in_both && !has_files_in_both {
-            let lacking = doubts::in_words(&std::mem::take(&mut plan.doubts));
-            plan.state = State::Missing;
-            plan.reason = Some(if lacking.is_empty() { format!("{} has no version of it", self.direction.from) } else { lacking });
+            self.leave_out_as_missing(service, is_in_source, plan);
             return Ok(());
         }
         for sides in &service.sides {
@@ -236,6 +238,7 @@ impl<'p> Planner<'p> {
         let must_override: Vec<bool> = copies.iter_mut().map(|one| self.choose_place(version, one)).collect();
 
         let has_new_version = copies.iter().any(Copied::is_new_version);
+        plan.followed_charts.extend(notes::followed_charts(version, has_new_version));
         for name in names::other_names(version, self.files, self.direction) {
             if name.is_other_image && has_new_version {
                 plan.other_image.get_or_insert(name.words);

@@ -231,6 +231,7 @@ impl Pairing<'_> {
             value: key(|cell| Some(&cell.value)).with_charts(table, [source, Some(cell)]),
             followed: [source, Some(cell)].map(|side| place_of(&table.known.keys[side?.followed_key()?])),
             deciding_in_source: Vec::new(),
+            has_one_source: false,
             partner: key(|cell| cell.partner.as_ref()),
             own_files: chain.files.iter().filter(|path| chain.is_own(path, self.direction.to)).cloned().collect(),
             object: version_of(table, cell).and_then(|version| version.object.clone()),

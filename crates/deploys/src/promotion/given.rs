@@ -46,6 +46,9 @@ pub struct Planned {
     pub notes: BTreeSet<String>,
 }
 
+/// Whether the rules allow an edit of this place also with `create`.
+pub type MayCreate<'m> = &'m dyn Fn(&FileEdit) -> bool;
+
 /// One service with its parts, in one environment.
 pub struct Deploy<'d> {
     table: &'d Table,
@@ -103,11 +106,11 @@ impl<'d> Deploy<'d> {
         self.table.is_file_of(path, |service| self.services.contains_key(service))
     }
 
-    pub fn plan(&self, files: &Files<'_>) -> Result<Planned, Unplanned> {
+    pub fn plan(&self, files: &Files<'_>, may_create: MayCreate<'_>) -> Result<Planned, Unplanned> {
         self.services.values().try_for_each(|service| check(service, files)).map_err(|why| self.refusal(why))?;
 
         let image = images::choose(self, files)?;
-        let planned = writing::plan(&image, self.given, files).map_err(|why| self.refusal(why))?;
+        let planned = writing::plan(&image, self.given, files, may_create).map_err(|why| self.refusal(why))?;
         if !planned.edits.iter().all(|file| (self.may_read)(&file.path)) {
             return Err(Unplanned::Forbidden);
         }

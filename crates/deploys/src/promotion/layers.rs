@@ -28,6 +28,7 @@ pub(super) struct Layered {
     pub followed: [Option<FileEdit>; 2],
     /// In all regions of the source: the places that have the version, or that would override it.
     pub deciding_in_source: Vec<FileEdit>,
+    pub has_one_source: bool,
 }
 
 /// One key in all files of the source and of the destination.
@@ -74,6 +75,7 @@ impl LayeredKey {
 
 impl Layered {
     pub fn with_sources(mut self, table: &Table, cells: &[&Cell]) -> Self {
+        self.has_one_source = cells.len() == 1;
         for cell in cells {
             let Some(written) = place_of(table.written_key(cell)) else { continue };
             let files = &cell.chain.files;

@@ -47,7 +47,7 @@ fn of_lock(copied: &Copied, values: &[Copied], lock: &str, files: &Files<'_>) ->
 
     let source = lock_of(&copied.pair.from.path)?;
     // The source's own lock may be outdated.
-    if charts::fits(text(lock)?, text(chart)?) && !charts::fits(text(&source)?, &edited) {
+    if !charts::fits(text(&source)?, &edited) {
         return None;
     }
 

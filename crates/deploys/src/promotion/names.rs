@@ -10,7 +10,7 @@ use model::request::FileEdit;
 use super::Direction;
 use super::files::read_last;
 use super::hidden::quoted;
-use super::pairs::Version;
+use super::pairs::{Pair, Version};
 use crate::file::Files;
 use crate::leaves::{item, keys_of, place_at};
 use crate::outline::{is_set_by_kustomize, kustomize_image};
@@ -52,6 +52,13 @@ pub(super) fn other_names(version: &Version, files: &Files<'_>, direction: Direc
         });
     }
     names
+}
+
+/// The name of the image with this tag, without a key that has only its registry. `paths` are the files of its environment.
+pub(crate) fn image_at(place: &FileEdit, paths: &[String], files: &Files<'_>) -> Option<String> {
+    let tag = Pair { from: place.clone(), to: place.clone() }.tags().to;
+    let is_registry = |name: &Edit| keys_of(&name.at).last().is_some_and(|key| key.to_lowercase().ends_with("registry"));
+    edits::name_places(&tag.edit).iter().filter(|name| !is_registry(name)).find_map(|name| name_at(name, &tag, paths, files))
 }
 
 /// The name that wins among the files of an environment.

@@ -6,8 +6,8 @@ use model::decide::values::Kept;
 use model::request::FileEdit;
 
 use super::copied::{Copied, is_set};
-use super::pairs::Version;
-use crate::doubts::{ignored_field, overwritten};
+use super::pairs::{Version, Writing};
+use crate::doubts::{FollowedChart, ignored_field, overwritten};
 use crate::file::{File, Files};
 use crate::versions::is_step_down;
 
@@ -59,4 +59,16 @@ pub(super) fn doubts(version: &Version, copies: &[Copied], files: &Files<'_>, to
         doubts.insert(Code::MovingTag.because(words));
     }
     doubts
+}
+
+/// A new tag replaces whatever an empty one has meant in the destination. And two empty tags of one chart mean the same.
+pub(super) fn followed_charts(version: &Version, has_new_version: bool) -> Vec<FollowedChart> {
+    let Writing::Layered(layered) = &version.writing else { return Vec::new() };
+    let [source, destination] = &layered.followed;
+    if source == destination && !has_new_version {
+        return Vec::new();
+    }
+
+    let sides = [(source.as_ref(), &version.pair.from), (destination.as_ref().filter(|_| !has_new_version), &version.pair.to)];
+    sides.into_iter().filter_map(|(chart, tag)| Some(FollowedChart::new(&chart?.path, &tag.edit))).collect()
 }

@@ -35,6 +35,9 @@ pub struct PromotedVersion {
     pub version: String,
     /// The key that has the version, and the keys of the source that would override it.
     pub places: Vec<FileEdit>,
+    /// The key in each file of the source, the earliest first. Empty if the source has several regions, or is not declared.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub layers: Vec<FileEdit>,
 }
 
 impl PromotionPart {
@@ -47,7 +50,7 @@ impl PromotionPart {
     }
 
     pub fn places(&self) -> impl Iterator<Item = &FileEdit> {
-        self.sources.iter().flat_map(|source| &source.places)
+        self.sources.iter().flat_map(|source| source.places.iter().chain(&source.layers))
     }
 
     /// An approver of a promotion sees only old and new values. So its change must do nothing else.

@@ -182,7 +182,7 @@ fn shown(
     }
 }
 
-fn selects_by_value(step: &edits::Step) -> bool {
+pub(super) fn selects_by_value(step: &edits::Step) -> bool {
     matches!(step, edits::Step::Item(pairs) if pairs.keys().any(|key| key != "name"))
 }
 

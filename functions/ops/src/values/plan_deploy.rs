@@ -6,10 +6,12 @@ use api::named_deploys::{PlanDeploy, PlannedDeploy, WHICH_IMAGE};
 use api::values::NoValue;
 use deploys::promotion::given::{Deploy, Given, NewVersion, Planned, Unplanned, table_of};
 use model::ids::TargetKey;
+use model::request::FileEdit;
 use model::rules::Identity;
 use pipeline::forge::ProjectRef;
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
+use shared::read::rules::rule_sets;
 
 use super::get::refused;
 use super::plan_promotion::reach::Reach;
@@ -83,6 +85,9 @@ async fn plan_at_head(
         return Ok(Attempt::HasOtherLayout);
     }
 
+    let sets = rule_sets(&relay.store).await?;
+    let may_create = |file: &FileEdit| !sets.iter().flat_map(|set| &set.rules.rules).any(|rule| rule.forbids_create(file));
+
     let problem = recorded.layout_problem;
     let attempt = with_files(all, own, recorded.known, paths, &read.texts, |known, files| {
         let table = table_of(known);
@@ -91,7 +96,7 @@ async fn plan_at_head(
         if !deploy.paths().is_subset(paths) {
             return Ok(Attempt::NeedsFiles(deploy.paths()));
         }
-        let Planned { edits, notes } = deploy.plan(files)?;
+        let Planned { edits, notes } = deploy.plan(files, &may_create)?;
         let warning = problem.iter().map(|problem| format!("Warning: {problem}"));
         Ok(Attempt::Planned(PlannedDeploy { commit, edits, notes: warning.chain(notes).collect() }))
     });

@@ -330,7 +330,7 @@ pub(super) fn with_files<T>(
 
 fn answer(part: PromotionPart, plan: Plan, anyway: bool, target: &TargetKey) -> PromotedService {
     let mut change = json!({ "edits": plan.edits, "promotion": part });
-    if anyway || plan.splits_image {
+    if anyway {
         change["anyway"] = json!(true);
     }
     // The values come from the files of the source. But an empty tag names a version only beside a digest.

@@ -85,11 +85,15 @@ fn has_hidden_value(readable: &Readable<'_>, FileEdit { path, edit }: &FileEdit)
     shown_edit(edit, file.read_by(readable.audience(path))) != shown_edit(edit, file)
 }
 
-fn planned_change(text: &str) -> Result<Change, String> {
-    let body = json!({ "action": "change", "subject_id": "rollback", "change": exact_json(text)? });
+/// `text` is the JSON of the member `change` of a request.
+pub(super) fn change_in(text: &str) -> Result<Option<Change>, String> {
+    let body = json!({ "action": "change", "subject_id": "trial", "change": exact_json(text)? });
     let body = serde_json::to_vec(&edits::AsWritten(&body)).unwrap_or_default();
-    let change = Request::parse(&body).map_err(|problems| problems.join("; "))?.change;
-    change.filter(Change::is_rollback).ok_or_else(|| "send the change as GET /values/rollback gives it".to_owned())
+    Ok(Request::parse(&body).map_err(|problems| problems.join("; "))?.change)
+}
+
+fn planned_change(text: &str) -> Result<Change, String> {
+    change_in(text)?.filter(Change::is_rollback).ok_or_else(|| "send the change as GET /values/rollback gives it".to_owned())
 }
 
 async fn trial(

@@ -1,9 +1,10 @@
-//! `--dry-run` of `set` and `submit`. It reads the checkout with the code of a round, and asks the server only for the repository.
+//! `--dry-run` of `set` and `submit`. It reads the checkout with the code of a round, and asks the server for the repository and for its doubts.
 
 use std::path::Path;
+use std::time::Duration;
 
 use api::admissions::NewRequest;
-use api::doubts::Doubts;
+use api::doubts::{Doubts, TriedChange, TryChange, rejection};
 use deploys::doubts::{of_edits, other_uses};
 use deploys::file::File;
 use model::decide::claim::misspelled::MissingName;
@@ -15,18 +16,21 @@ use model::paths::folders_above;
 use model::request::{Change, FileEdit, Request, check_form, keep_types};
 use model::secrets::Patterns;
 use places::Places;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::location::Location;
 use super::{addressed, diff, forms, show_dry_run, wrong};
-use crate::client::Connection;
 use crate::client::failure::{Failure, Kind};
+use crate::client::{Answer, Client, Connection};
 use crate::commands::base::options;
 use crate::commands::base::repository::{Files, WhichBranch};
 use crate::screen::Screen;
 
 const NOT_ASKED: &str = "Not checked, because Muster was not asked: the target branch, your rights, holds, and newer changes.";
 const NOT_CHECKED: &str = "Not checked: the files on the target branch, your rights, holds, and newer changes.";
+const ONLY_DOUBTS: &str = "Not checked: --was, items of lists, your rights, holds, and newer changes.";
+/// The server reads files from the forge.
+const TRIAL_LIMIT: Duration = Duration::from_secs(30);
 
 pub(super) async fn show(
     connection: &Connection,
@@ -38,7 +42,8 @@ pub(super) async fn show(
     screen: &Screen,
 ) -> Result<(), Failure> {
     let to = which.for_dry_run(connection, files, screen).await?;
-    let mut notes = vec![if to.is_some() { NOT_CHECKED } else { NOT_ASKED }.to_owned()];
+    let is_asked = to.is_some();
+    let mut notes = vec![if is_asked { NOT_CHECKED } else { NOT_ASKED }.to_owned()];
     let to = to.unwrap_or_else(|| which.unchecked());
     if diff.is_some() && to.is_elsewhere {
         notes.extend(to.label.words().map(|words| format!("Warning: the diff shows the local files, but the command changes {words}.")));
@@ -46,8 +51,26 @@ pub(super) async fn show(
     let body = addressed(body, &to);
     let sent = serde_json::to_vec(&edits::AsWritten(&json!(body))).unwrap_or_default();
     Request::parse_body(&sent).map_err(|problems| wrong(options::mistakes(&problems, options::OF_REQUEST)))?;
+
+    if let Some(change) = body.change.as_ref().filter(|change| is_asked && change["edits"].is_array())
+        && let Some(doubts) = doubts_of_server(connection, &to.target, change).await
+    {
+        if !doubts.is_empty() && change["anyway"] != true {
+            let why = format!("a round would reject this change: {}", rejection(&doubts));
+            return Err(Failure::new(Kind::No, why).with(json!({ "code": "doubtful", "doubts": doubts })));
+        }
+        ONLY_DOUBTS.clone_into(&mut notes[0]);
+        notes.extend(doubts.iter().map(api::doubts::Doubt::as_warning));
+    }
     show_dry_run(&body, &to.label, asked, diff, &notes, screen);
     Ok(())
+}
+
+/// `None`: the server could not try the change, or the caller may not read its files.
+async fn doubts_of_server(connection: &Connection, target: &str, change: &Value) -> Option<Doubts> {
+    let order = TryChange { target_key: target.to_owned(), change: serde_json::to_string(&edits::AsWritten(change)).ok()? };
+    let answer = async { Client::connect(connection).await?.order_by_api(&order).await.and_then(Answer::<TriedChange>::of) };
+    Some(tokio::time::timeout(TRIAL_LIMIT, Box::pin(answer)).await.ok()?.ok()?.typed.doubts)
 }
 
 /// The diff that a round would make of the working tree. `None`: one of the files is not there.
@@ -90,7 +113,7 @@ pub(super) fn rendered(location: &Location, change: &Change, screen: &Screen) ->
     }
     let doubts = doubts_in_files(change, &base, &rendered);
     if !doubts.is_empty() && !change.accepts_doubts() {
-        return Err(refused(&api::doubts::rejection(&doubts)));
+        return Err(refused(&rejection(&doubts)));
     }
     for key in rendered.learnt.iter().flat_map(|(_, change)| added(change)) {
         screen.progress(&format!("This key is missing, and would be added: {key}"));
@@ -132,7 +155,7 @@ fn check_doubtful_texts(change: &Change, base: &BaseFiles, screen: &Screen) -> R
     Ok(())
 }
 
-/// Only a round also looks at the lock and the folder `charts/` of a chart.
+/// These need no server.
 fn doubts_in_files(change: &Change, base: &BaseFiles, rendered: &Rendered) -> Doubts {
     let places = Places::of_path_template("access/{target_key}/{subject_id}.json");
     let mut doubts = Doubts::new();
@@ -143,7 +166,7 @@ fn doubts_in_files(change: &Change, base: &BaseFiles, rendered: &Rendered) -> Do
         let [before, after] =
             [before, file.content.as_deref()].map(|text| File::new(&file.path, text.unwrap_or_default(), &places, Patterns::NONE, format));
         doubts.extend(of_edits(&after, &edits));
-        doubts.extend(other_uses(&before, &edits, &edits));
+        doubts.extend(other_uses(&before, &edits, &edits, None));
     }
     doubts
 }

@@ -21,7 +21,7 @@ pub struct Promote {
     /// The services, as `muster deploys` names them
     #[arg(value_name = "SERVICE", required_unless_present = "all", conflicts_with = "all")]
     services: Vec<String>,
-    /// Promote each service that both environments have
+    /// Promote each service of the source
     #[arg(long)]
     all: bool,
     /// The environment that has the versions
@@ -78,13 +78,12 @@ pub async fn promote(client: &Client, promote: Promote, screen: &Screen) -> Resu
         agreed("this promotes", async || Ok(question)).await?;
     }
 
-    let Promote { services, all, subject, which, dry_run, sending, .. } = promote;
+    let Promote { services, all, anyway, subject, which, dry_run, sending, .. } = promote;
     let options = Options { subject, which, sequence: None, hold: false, overwrite: false, dry_run, sending };
-    let mut outcomes: Vec<Outcome<'_>> = plan
-        .services
-        .iter()
-        .map(|service| Outcome::new(service, obstacle(service, all || is_only_a_part(service, &plan, &services))))
-        .collect();
+    let may_be_missing =
+        |service: &PromotedService| all && (anyway || service.doubts.is_empty()) || is_only_a_part(service, &plan, &services);
+    let mut outcomes: Vec<Outcome<'_>> =
+        plan.services.iter().map(|service| Outcome::new(service, obstacle(service, may_be_missing(service), all))).collect();
     send_planned::all(client, &options, &to, &mut outcomes, screen).await?;
     let id = if dry_run { None } else { report::promotion_id(client, &outcomes).await };
     if let Some(id) = &id
@@ -137,8 +136,8 @@ fn show(plan: &Promotion, is_for_all: bool, screen: &Screen) {
         });
         service.values.iter().for_each(|value| screen.progress(&format!("  {}", value.in_words())));
         service.notes.iter().for_each(|note| screen.progress(&format!("  Note: {note}")));
-        // In that state, the reason has them.
-        if service.state != State::Doubtful {
+        // In these states, the reason has them.
+        if service.state != State::Doubtful && service.state != State::Missing {
             service.doubts.iter().for_each(|doubt| screen.progress(&format!("  {}", doubt.as_warning())));
         }
     }
@@ -154,10 +153,14 @@ fn is_only_a_part(service: &PromotedService, plan: &Promotion, typed: &[String])
 }
 
 /// Why the plan has no request for a service that the user wants to promote.
-fn obstacle(service: &PromotedService, may_be_missing: bool) -> Option<Failure> {
+fn obstacle(service: &PromotedService, may_be_missing: bool, is_for_all: bool) -> Option<Failure> {
     let reason = service.reason.clone()?;
     Some(match service.state.known() {
         Some(State::Missing) if may_be_missing => return None,
+        Some(State::Missing) if is_for_all => Failure::new(
+            Kind::No,
+            format!("{reason}; add it by a commit, or declare the service only for its environments. To accept that, add --anyway"),
+        ),
         Some(State::Missing) => Failure::new(Kind::NotFound, reason),
         Some(State::Unapplied) => Failure::new(Kind::No, format!("{reason}; to promote it anyway, add --unapplied")),
         Some(State::RolledBack) => Failure::new(Kind::No, format!("{reason}; to promote it anyway, add --rolled-back")),

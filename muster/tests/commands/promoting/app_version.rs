@@ -178,3 +178,20 @@ async fn undeclared_charts_with_other_app_versions_are_not_the_same() {
     let shop = Shop::with_created(None, files, &[]).await;
     shop.promote("olga", "--all --yes", 1, "the empty tags stand for the appVersion of envs/staging/shop/Chart.yaml").await;
 }
+
+#[tokio::test]
+async fn an_empty_tag_is_no_app_version_if_the_template_takes_another_default() {
+    let mut files = created("apps/shop", "1.1.0");
+    for (_, text) in &mut files {
+        *text = text.replace("tag | default .Chart.AppVersion", r#"tag | default (printf "v%s" .Chart.AppVersion)"#);
+    }
+    let shop = Shop::with_created(Some(ENTRY), files, &[(STAGING, NO_TAG), (PROD, &tag("v1.0.0"))]).await;
+    let cause = "an empty image.tag may not stand for the appVersion of apps/shop/Chart.yaml";
+    assert_eq!(shop.runs_in("staging"), "v1.1.0");
+    shop.promote("olga", "shop --yes", 1, cause).await;
+
+    shop.expect("olga", "set shop --env staging v1.2.0 --wait", 0, "").await;
+    shop.expect("olga", "rollback shop --env staging --yes", 1, cause).await;
+    shop.promote("olga", "shop --yes --wait", 0, "Promoted 1 service").await;
+    assert_eq!(shop.runs_in("prod"), "v1.2.0");
+}

@@ -44,8 +44,9 @@ async fn a_job_deploys_by_name_and_order_holds_and_rules_apply() {
 async fn a_service_with_several_images_needs_the_name_of_one() {
     let shared = "image: {repository: a/cart, tag: v1}\ncache:\n  image: {repository: redis, tag: '7'}\n";
     let shop = with_job(&[("base/cart", shared), INHERITING[2]]).await;
-    let refused = shop.expect("cy", "set cart --env prod v2 --json", 2, "several images in cart: a/cart, redis").await;
-    assert_eq!(refused.json()["candidates"], json!(["a/cart", "redis"]));
+    let refused = shop.expect("cy", "set cart --env prod v2 --json", 2, "several images in cart: image.tag, cache.image.tag").await;
+    assert_eq!(refused.json()["candidates"], json!(["image.tag", "cache.image.tag"]));
+    shop.expect("olga", "set cart --env prod v2", 2, "several images in cart: a/cart, redis").await;
     shop.expect("cy", "set cart --env prod 8 --image redis", 3, "").await;
 
     let dry = shop.expect("cy", "set cart --env prod v2 --image cart --dry-run --json", 0, "").await.json();

@@ -108,7 +108,7 @@ async fn a_rollback_is_refused_if_no_lock_has_ever_fitted_it() {
 }
 
 #[tokio::test]
-async fn set_is_rejected_only_if_the_lock_stops_fitting() {
+async fn set_is_rejected_only_if_the_lock_would_not_fit() {
     let shop = Shop::with_charts(&[chart("prod", "1.0.0"), chart("staging", "1.0.0")[..1].to_vec()]).await;
     let set =
         async |path: &str, words: &str, code: i32, said: &str| shop.expect("olga", &format!("set {path} {words} --wait"), code, said).await;
@@ -119,6 +119,7 @@ async fn set_is_rejected_only_if_the_lock_stops_fitting() {
     set(CHART, "dependencies[name=lib].version=2.0.0", 1, "Chart.lock would not fit").await;
     shop.assert_builds("1.0.0");
     set(CHART, "dependencies[name=lib].version=2.0.0 --anyway", 0, "").await;
+    shop.expect("olga", &format!("set {CHART} dependencies[name=lib].version=3.0.0 --dry-run"), 1, "Chart.lock would not fit").await;
 
     // The rollback makes the lock fit again.
     shop.expect("olga", &format!("rollback {CHART} --yes --wait"), 0, "2.0.0 → 1.0.0").await;

@@ -24,7 +24,7 @@ async fn an_image_that_would_stay_behind_stops_only_its_service() {
 }
 
 #[tokio::test]
-async fn a_part_without_a_version_and_a_new_service_are_no_doubt() {
+async fn a_part_without_a_version_is_no_doubt_and_a_new_service_stops_no_other() {
     let entries = "- files: 'apps/{service}/{environment}.yaml'\n- files: 'apps/{service}/scaling/{environment}.yaml'\n\
                    - files: 'envs/{environment}/kustomization.yaml'";
     let files = [
@@ -34,7 +34,8 @@ async fn a_part_without_a_version_and_a_new_service_are_no_doubt() {
         ("envs/prod/kustomization.yaml", "images: [{name: mail, newTag: 1.0.0}]\n"),
     ];
     let shop = Shop::with_entries(entries, &files).await;
-    shop.promote("olga", "--all --yes --wait", 0, "Promoted 2 services").await;
+    let done = shop.promote("olga", "--all --yes --wait", 1, "Promoted 2 services").await;
+    assert!(done.err.contains("new: left out, because prod lacks"), "{done:?}");
 }
 
 #[tokio::test]
@@ -92,7 +93,9 @@ async fn a_version_that_flux_ignores_is_neither_promoted_nor_set() {
     assert_eq!(json!(results), json!([["git", "ignored_field", null], ["plain", null, "MERGED"], ["range", "ignored_field", null]]));
 
     let set = |service: &str| format!("set apps/{service}/prod/patch.yaml spec.chart.spec.version=3.0.0 --wait");
-    shop.expect("olga", &set("git"), 1, "the chart comes from Git").await;
+    for options in ["--wait", "--dry-run"] {
+        shop.expect("olga", &set("git").replace("--wait", options), 1, "the chart comes from Git").await;
+    }
     shop.expect("olga", &set("plain"), 0, "").await;
 }
 
@@ -125,4 +128,23 @@ async fn two_releases_of_one_chart_are_shown_and_promoted() {
     shop.promote("olga", "board --yes --wait", 0, "").await;
     let promoted = shop.journey.file_on_main("apps/board/prod/kustomization.yaml").expect("a file");
     assert_eq!(promoted, charts.replace("VERSION", "2.0.0").trim_end());
+}
+
+#[tokio::test]
+async fn set_and_its_dry_run_look_at_the_other_files_of_the_environment() {
+    let shared = "image: {repository: a/cart, tag: v0}\njob: {image: {repository: a/cart, tag: v1}}\n";
+    let shop = Shop::declaring(&[("base/cart", shared), ("staging/cart", "image: {tag: v2}\n"), ("prod/cart", "image: {tag: v1}\n")]).await;
+    shop.expect("olga", "adopt -m layout", 0, "").await;
+    let set = |file: &str, options: &str| format!("set {} image.tag=v3 {options}", path(file));
+
+    for options in ["--dry-run", "--wait"] {
+        shop.expect("olga", &set("base/cart", options), 1, "another file overrides it in prod, staging").await;
+        shop.expect("cy", &set("prod/cart", options), 1, "as job.image.tag, which would stay behind").await;
+        shop.expect("cy", &set("staging/cart", options), 0, "").await;
+    }
+    shop.expect("olga", &set("base/cart", "--dry-run --anyway"), 0, "Warning: no environment would get").await;
+
+    // Staging has both tags.
+    shop.promote("olga", "cart --yes --wait", 0, "Promoted 1 service").await;
+    assert_eq!(shop.text("prod/cart"), "image: {tag: v3}");
 }

@@ -272,5 +272,10 @@ async fn a_service_without_a_file_of_its_own_is_named_and_stops_no_other() {
         "environments: [staging, prod]\nservices:\n- files: ['apps/{service}/values.yaml', 'apps/{service}/values-{environment}.yaml']",
     )
     .await;
-    shop.promote("olga", "--all --yes", 0, "cart: left out, because prod lacks apps/cart/values-prod.yaml").await;
+    shop.promote("olga", "--all --yes", 1, "cart: left out, because prod lacks apps/cart/values-prod.yaml").await;
+    shop.promote("olga", "--all --yes --anyway", 0, "may still differ in: cart").await;
+
+    shop.declare("environments: [staging, prod]\nservices:\n- {name: cart, files: {staging: [apps/cart/values.yaml, apps/cart/values-staging.yaml]}}")
+        .await;
+    shop.promote("olga", "--all --yes", 0, "cart: left out").await;
 }

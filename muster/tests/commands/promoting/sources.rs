@@ -157,3 +157,43 @@ async fn an_override_with_the_earlier_version_in_one_region_ends_a_proposal() {
 
     shop.expect("bob", &format!("approve {id} --yes"), 1, ENDED).await;
 }
+
+#[tokio::test]
+async fn a_rollback_that_waits_for_an_approval_stops_each_promotion_of_its_version() {
+    let shop = with_v2_in_staging().await;
+    shop.expect("olga", "pause -m wait", 0, "").await;
+    let id = shop.promotion("olga", "cart").await;
+
+    shop.expect("di", "rollback cart --env staging --yes", 0, "Proposal").await;
+    shop.promote("olga", "cart --yes", 1, "waits for an approval").await;
+    shop.expect("olga", "resume -m go", 0, "").await;
+
+    shop.expect("olga", &format!("watch {id}"), 1, ENDED).await;
+    assert_eq!(shop.text("prod/cart"), "imageTag: v1");
+}
+
+#[tokio::test]
+async fn a_hold_of_a_higher_version_ends_no_promotion() {
+    let shop = with_v2_in_staging().await;
+    let id = shop.promotion("ann", "cart").await;
+
+    deploy(&shop, "v3 --hold").await;
+
+    shop.expect("bob", &format!("approve {id} --yes"), 0, "").await;
+    shop.expect("ann", &format!("watch {id}"), 0, "MERGED").await;
+}
+
+#[tokio::test]
+async fn a_removed_override_ends_a_promotion_only_if_the_source_inherits_an_older_version() {
+    for (inherited, code, said) in [("v2", 0, "MERGED"), ("v1", 1, ENDED)] {
+        let base = format!("imageTag: {inherited}\n");
+        let shop = Shop::declaring(&[("base/cart", &base), ("staging/cart", "replicas: 1\n"), ("prod/cart", "imageTag: v1\n")]).await;
+        deploy(&shop, "v2 --create").await;
+        let id = shop.promotion("ann", "cart").await;
+
+        shop.expect("olga", &format!("set {} imageTag- --wait", path("staging/cart")), 0, "").await;
+
+        shop.run("bob", &format!("approve {id} --yes")).await;
+        shop.expect("ann", &format!("watch {id}"), code, said).await;
+    }
+}

@@ -1,27 +1,31 @@
 //! Rejects the changes whose values an environment may not get, unless their senders have accepted that.
+//!
+//! A round, the trial of a rollback and the dry run of a change all ask [`Relay::doubts`].
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api::doubts::{Doubts, rejection};
-use deploys::charts::{broken_lock, dependency_list, is_of_dependencies};
-use deploys::doubts::{self, charts_around, clears_tag, empty_tag, has_digest, may_be_ignored, other_uses};
+use api::doubts::{Code, Doubt, Doubts, rejection};
+use deploys::charts::{dependency_list, fits, is_of_dependencies, unfit_lock};
+use deploys::doubts::{self, Environments, FollowedChart, charts_around, clears_tag, empty_tag, has_digest, other_uses};
 use deploys::file::File;
 use deploys::file_names::{is_chart, lock_of};
 use deploys::inheritance::{Readers, Texts, results};
 use edits::Edit;
+use edits::images::KeyKind;
 use model::decide::claim::render::{Expelled, Members, Rendered};
 use model::decide::values::{Kept, values_of};
 use model::files::BaseFiles;
 use model::paths::is_generated;
 use model::request::FileEdit;
 use shared::read::partitions::partition;
+use shared::read::values::promotions;
 
 use super::{Member, texts_after, texts_at};
-use crate::charts::{ChartChange, other_copies};
+use crate::charts::{ChartChange, other_copies, other_defaults};
 use crate::contents::file_ids;
-use crate::forge::At;
+use crate::forge::{At, ForgeError};
 use crate::relay::{DraftScope, EffectError, Relay};
-use crate::service_layouts::ServiceLayouts;
+use crate::service_layouts::{ServiceLayouts, StoredLayout};
 
 /// A file that the members edit.
 struct Edited<'e> {
@@ -37,6 +41,7 @@ struct Check<'c> {
     scope: &'c DraftScope<'c>,
     head: At<'c>,
     base: &'c BaseFiles,
+    layout: Option<&'c StoredLayout>,
 }
 
 /// What the files of the rendering show about one member.
@@ -45,6 +50,10 @@ struct Found<'f> {
     doubts: Doubts,
     /// Of a rollback: the tags that it leaves without a value and without a digest.
     cleared: Vec<&'f FileEdit>,
+}
+
+fn is_other_use(doubt: &Doubt) -> bool {
+    doubt.code == Code::StaysBehind
 }
 
 fn text<'t>(texts: &'t Texts, path: &str) -> Option<&'t str> {
@@ -63,11 +72,21 @@ impl Relay {
         members: &'m Members,
         (base, rendered): (&BaseFiles, &Rendered),
     ) -> Result<Vec<(&'m Member, Doubts)>, EffectError> {
-        let check = Check { relay: self, scope, head: scope.project.at(&*self.forge, head), base };
+        if !members.iter().any(|(_, change)| change.sets_values() && !change.edits().is_empty()) {
+            return Ok(Vec::new());
+        }
+        let layouts = ServiceLayouts::read(&self.store).await?;
+        let layout = layouts.stored(scope.partition.as_str());
+        let check = Check { relay: self, scope, head: scope.project.at(&*self.forge, head), base, layout };
+
+        let mut found = check.in_files(members, rendered);
+        Box::pin(check.add_of_environments(&mut found, rendered)).await?;
+        Box::pin(check.excuse_promotions(&mut found)).await?;
+
         let mut all = Vec::new();
-        for Found { member, mut doubts, cleared } in check.in_files(members, rendered) {
+        for Found { member, mut doubts, cleared } in found {
             doubts.extend(Box::pin(check.of_charts(member)).await?);
-            doubts.extend(Box::pin(check.of_flux_fields(member)).await?);
+            doubts.extend(Box::pin(check.of_templates(member)).await?);
             doubts.extend(Box::pin(check.of_cleared_tags(member, &cleared)).await?);
             if !doubts.is_empty() {
                 all.push((member, doubts));
@@ -123,7 +142,7 @@ impl Check<'_> {
                 doubts.extend(doubts::of_edits(after, &own));
                 // A rollback returns to a state that has run.
                 if !change.is_rollback() {
-                    doubts.extend(other_uses(before, &own, edits));
+                    doubts.extend(other_uses(before, &own, edits, self.layout.and_then(|stored| stored.layout.as_ref())));
                 }
             }
 
@@ -150,12 +169,15 @@ impl Check<'_> {
         let mut changes = Vec::new();
         for chart in charts {
             let (Some(old), Some(new), Some(lock)) = (text(&before, chart), text(&after, chart), lock_of(chart)) else { continue };
-            if dependency_list(old) == dependency_list(new) {
-                continue;
+            let has_new_versions = dependency_list(old) != dependency_list(new);
+            if has_new_versions {
+                changes.push(ChartChange { path: chart, before: old, after: new.to_owned(), generated_paths: &generated });
             }
-            changes.push(ChartChange { path: chart, before: old, after: new.to_owned(), generated_paths: &generated });
-            if !is_generated(&lock, &generated) {
-                doubts.extend(broken_lock(chart, [old, new], [text(&before, &lock), text(&after, &lock)]));
+
+            // A rollback returns to a state that has run, so it only must not break a lock that fits.
+            let breaks_lock = || has_new_versions && text(&before, &lock).is_some_and(|text| fits(text, old));
+            if !is_generated(&lock, &generated) && (!member.1.is_rollback() || breaks_lock()) {
+                doubts.extend(text(&after, &lock).and_then(|text| unfit_lock(chart, new, text)));
             }
         }
         doubts.extend(other_copies(self.head, &changes, &after).await?.into_values().flatten());
@@ -164,24 +186,83 @@ impl Check<'_> {
 
     /// The declared services that read the files of these edits, and their texts after the member.
     async fn readers_after(&self, member: &Member, edits: &[&FileEdit]) -> Result<Option<(Readers, Texts)>, EffectError> {
-        let store = &self.relay.store;
-        let layouts = ServiceLayouts::read(store).await?;
-        let Some(layout) = layouts.stored(self.scope.partition.as_str()) else { return Ok(None) };
-        let paths: BTreeSet<&str> = edits.iter().map(|file| file.path.as_str()).collect();
-        let Some(mut readers) = layout.readers(store, &paths).await? else { return Ok(None) };
-
-        edits.iter().for_each(|file| readers.add_key(&file.path, &file.edit));
+        let Some(readers) = self.readers(edits).await? else { return Ok(None) };
         let before = texts_at(self.head, &readers.paths).await?;
         Ok(texts_after(member, self.base, &before).map(|texts| (readers, texts)))
     }
 
-    async fn of_flux_fields(&self, member: &Member) -> Result<Doubts, EffectError> {
-        let edits: Vec<&FileEdit> = member.1.edits().iter().filter(|file| may_be_ignored(&file.edit)).collect();
-        if edits.is_empty() {
-            return Ok(Doubts::new());
+    async fn readers(&self, edits: &[&FileEdit]) -> Result<Option<Readers>, EffectError> {
+        let Some(layout) = self.layout else { return Ok(None) };
+        let paths: BTreeSet<&str> = edits.iter().map(|file| file.path.as_str()).collect();
+        let Some(mut readers) = layout.readers(&self.relay.store, &paths).await? else { return Ok(None) };
+
+        edits.iter().for_each(|file| readers.add_key(&file.path, &file.edit));
+        Ok(Some(readers))
+    }
+
+    /// Reads the other files of their environments once for all members, and only those that can matter.
+    async fn add_of_environments(&self, found: &mut [Found<'_>], rendered: &Rendered) -> Result<(), EffectError> {
+        let edits: Vec<&FileEdit> = found.iter().flat_map(|one| one.member.1.edits()).collect();
+        let Some(mut readers) = self.readers(&edits).await? else { return Ok(()) };
+        readers.keep_files_for_doubts(&edits);
+        if readers.paths.is_empty() {
+            return Ok(());
         }
-        let Some((readers, texts)) = self.readers_after(member, &edits).await? else { return Ok(Doubts::new()) };
-        Ok(readers.ignored(&edits, &texts, self.scope.places, self.scope.secrets))
+
+        let mut before: Texts = readers.paths.iter().filter_map(|path| Some((path.clone(), self.base.get(path)?.text.clone()?))).collect();
+        let unread = readers.paths.iter().filter(|path| !before.contains_key(*path)).cloned().collect();
+        before.extend(texts_at(self.head, &unread).await?);
+        let mut after = before.clone();
+        for file in rendered.files.iter().filter(|file| readers.paths.contains(&file.path)) {
+            match &file.content {
+                Some(text) => after.insert(file.path.clone(), Ok(text.clone())),
+                None => after.remove(&file.path),
+            };
+        }
+
+        let environments = Environments::new(&readers, [&before, &after], self.scope.places, self.scope.secrets);
+        for Found { member: (_, change), doubts, .. } in found {
+            let mut more = environments.doubts(change.edits());
+            if change.is_rollback() {
+                // `check_inherited` has compared what each environment gets with what it had.
+                more.retain(|doubt| !is_other_use(doubt) && doubt.code != Code::Overridden);
+            } else if doubts.iter().any(is_other_use) {
+                more.retain(|doubt| !is_other_use(doubt));
+            }
+            doubts.append(&mut more);
+        }
+        Ok(())
+    }
+
+    /// A promotion gives each use of an image the tag that it has in the source, so it may change only some of them.
+    async fn excuse_promotions(&self, found: &mut [Found<'_>]) -> Result<(), EffectError> {
+        let ids: Vec<&str> = found.iter().filter(|one| one.doubts.iter().any(is_other_use)).map(|one| one.member.0.as_str()).collect();
+        let promoted = promotions::of_ids(&self.relay.store, &ids).await?;
+        for one in found.iter_mut().filter(|one| promoted.iter().any(|part| part.id == one.member.0)) {
+            one.doubts.retain(|doubt| !is_other_use(doubt));
+        }
+        Ok(())
+    }
+
+    /// Of a rollback that writes an earlier `appVersion` as a tag. The templates of that time say what has run.
+    async fn of_templates(&self, (_, change): &Member) -> Result<Doubts, EffectError> {
+        let mut by_commit = BTreeMap::<&str, BTreeSet<FollowedChart>>::new();
+        for (file, written_in) in change.edits().iter().zip(change.written_in()) {
+            let is_tag = KeyKind::of_place(&file.edit.at) == KeyKind::Tag;
+            if let Some(chart) = written_in.inherited_from().filter(|from| is_tag && is_chart(from)) {
+                by_commit.entry(written_in.earlier_commit()).or_default().insert(FollowedChart::new(chart, &file.edit));
+            }
+        }
+
+        let mut doubts = Doubts::new();
+        for (commit, tags) in by_commit {
+            match other_defaults(At { commit, ..self.head }, &tags).await {
+                // After a force-push, the forge can delete the commit.
+                Err(ForgeError::NotFound { .. }) => doubts.extend(tags.iter().filter_map(|tag| tag.doubt(&[]))),
+                found => doubts.extend(found?.into_values()),
+            }
+        }
+        Ok(doubts)
     }
 
     async fn of_cleared_tags(&self, member: &Member, cleared: &[&FileEdit]) -> Result<Doubts, EffectError> {

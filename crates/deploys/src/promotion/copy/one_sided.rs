@@ -1,6 +1,6 @@
 //! Names the values that a promotion does not copy: a version that only one environment has, and a setting.
 
-use api::doubts::Code;
+use api::doubts::{Code, in_words};
 use edits::Step;
 use model::paths::{SERVICES_FILE, file_name};
 use model::request::FileEdit;
@@ -12,10 +12,22 @@ use crate::leaves::place_at;
 use crate::promotion::copied::{Copied, is_same_version, is_set};
 use crate::promotion::files::{read, read_last};
 use crate::promotion::hidden::quoted;
-use crate::promotion::pairs::{Version, Writing};
-use crate::promotion::{Direction, Pair, underway};
+use crate::promotion::pairs::{Service, Version, Writing};
+use crate::promotion::{Direction, Pair, State, underway};
 
 impl Planner<'_> {
+    /// A version of only the source stays a doubt, unless the layout does not declare its service for the destination.
+    pub(super) fn leave_out_as_missing(&self, service: &Service, is_in_source: bool, plan: &mut Plan) {
+        let lacking = in_words(&plan.doubts);
+        plan.state = State::Missing;
+        plan.reason = Some(if lacking.is_empty() { format!("{} has no version of it", self.direction.from) } else { lacking });
+
+        let is_declared_so = service.presence == Some([true, false]) && service.lacking.is_empty();
+        if !is_in_source || is_declared_so {
+            plan.doubts.clear();
+        }
+    }
+
     /// An error stops the whole service.
     pub(super) fn name_one_sided(&self, version: &Version, copied: &Copied, plan: &mut Plan) -> Result<(), String> {
         let Direction { from, to } = self.direction;

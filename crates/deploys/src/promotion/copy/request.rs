@@ -8,7 +8,7 @@ use model::request::FileEdit;
 use serde_json::json;
 
 use super::{Plan, Planner, is_same_place};
-use crate::doubts::other_uses;
+use crate::doubts::patches;
 use crate::promotion::aliases::{self, FileEdits};
 use crate::promotion::copied::{Copied, is_same_key};
 use crate::promotion::pairs::Service;
@@ -35,6 +35,8 @@ impl Planner<'_> {
             self.add_edits(service, &path, own, plan)?;
         }
 
+        plan.doubts.extend(service.sides.iter().flat_map(|sides| patches::of_promotion(sides, &plan.edits, self.files)));
+
         // A key that the request sets has its own condition.
         let mut set = BTreeMap::<_, Vec<&FileEdit>>::new();
         for place in plan.values.iter().map(Copied::place) {
@@ -57,8 +59,6 @@ impl Planner<'_> {
         let must_change = plan.values.iter().filter(is_written).any(|one| one.underway.is_none() && !one.stays());
         let trial = Trial { edits: written.clone(), must_change };
         plan.edits.extend(written.iter().map(|edit| FileEdit { path: path.to_owned(), edit: edit.clone() }));
-        let edits = Vec::from_iter(&written);
-        plan.splits_image |= !other_uses(file, &edits, &edits).is_empty();
 
         if repeated.is_empty() && !(self.anchors && file.has_aliases()) {
             plan.trials.insert(path.to_owned(), trial);

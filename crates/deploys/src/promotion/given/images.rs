@@ -13,7 +13,7 @@ use crate::file::Files;
 use crate::file_names;
 use crate::leaves::keys_of;
 use crate::promotion::files::read;
-use crate::promotion::names::name_at;
+use crate::promotion::names::{image_at, name_at};
 use crate::promotion::pairs::{Version, Writing};
 use crate::promotion::settings::is_setting;
 use crate::services::is_within;
@@ -22,7 +22,9 @@ use crate::versions::whole_value;
 
 /// All keys of one image or chart.
 pub(super) struct Image<'d> {
-    pub name: String,
+    name: String,
+    /// Its name if a file that the caller may read has it, and else its key.
+    pub shown: String,
     /// Empty: only other environments have a key for it.
     pub versions: Vec<&'d Version>,
 }
@@ -47,16 +49,16 @@ pub(super) fn choose<'d>(deploy: &'d Deploy<'_>, files: &Files<'_>) -> Result<Im
         return Err(Unplanned::Absent);
     }
 
-    let mut names: Vec<String> = images.iter().map(|image| image.name.clone()).collect();
+    let mut names: Vec<String> = images.iter().map(|image| image.shown.clone()).collect();
     for (name, image) in names.iter_mut().zip(&images) {
         // A chart and an image can have one name.
         if images.iter().filter(|other| other.name == image.name).count() > 1 {
-            *name = image.keys().next().unwrap_or_else(|| image.name.clone());
+            *name = image.keys().next().unwrap_or_else(|| image.shown.clone());
         }
     }
 
     if let Some(typed) = deploy.given.image {
-        let is_exact = |image: &Image<'_>| image.name == typed || image.keys().any(|key| key == typed);
+        let is_exact = |image: &Image<'_>| image.name == typed || image.shown == typed || image.keys().any(|key| key == typed);
         if images.iter().any(is_exact) {
             images.retain(is_exact);
         } else {
@@ -85,9 +87,10 @@ fn all<'d>(deploy: &'d Deploy<'_>, files: &Files<'_>) -> Vec<Image<'d>> {
     versions.retain(|version| version.is_sure || !is_setting(&version.pair, files));
     versions.retain(|version| read(&version.pair.to, files) != Ok(Kept::Missing));
 
-    let mut by_name = BTreeMap::<(String, bool), Vec<&Version>>::new();
+    let mut by_name = BTreeMap::<(String, bool), (String, Vec<&Version>)>::new();
     for version in versions.iter().filter(|version| !is_beside_tag(version, &versions)) {
-        by_name.entry((name_of(version, files), is_chart(&version.pair.to))).or_default().push(version);
+        let key = ChangedPlace(Some(&version.pair.to.edit)).key();
+        by_name.entry((name_of(version, files), is_chart(&version.pair.to))).or_insert((key, Vec::new())).1.push(version);
     }
 
     // The job may mean such an image, so it must not get the only other one.
@@ -95,10 +98,17 @@ fn all<'d>(deploy: &'d Deploy<'_>, files: &Files<'_>) -> Vec<Image<'d>> {
         let has_key = versions.iter().any(|version| ChangedPlace(Some(&version.pair.to.edit)).key() == line.row.key);
         if line.part.is_some() || !has_key {
             let image = line.cells.iter().find_map(|cell| deploy.table.known.version(deploy.table.key(cell))?.image.clone());
-            by_name.entry((image.unwrap_or_else(|| line.row.key.clone()), false)).or_default();
+            let key = line.row.key.clone();
+            by_name.entry((image.unwrap_or_else(|| key.clone()), false)).or_insert((key, Vec::new()));
         }
     }
-    by_name.into_iter().map(|((name, _), versions)| Image { name, versions }).collect()
+
+    let is_readable = |name: &str| files.values().flatten().any(|file| (deploy.may_read)(file.path) && file.text.contains(name));
+    let mut images = Vec::new();
+    for ((name, _), (key, versions)) in by_name {
+        images.push(Image { shown: if is_readable(&name) { name.clone() } else { key }, name, versions });
+    }
+    images
 }
 
 /// The version of the tag takes its digest along.
@@ -130,11 +140,13 @@ fn is_only_elsewhere(deploy: &Deploy<'_>, line: &Line) -> bool {
 /// The name that the files give to the image or the chart. Without one, its key.
 fn name_of(version: &Version, files: &Files<'_>) -> String {
     let tag = version.pair.tags().to;
-    let is_name = |place: &&edits::Edit| {
-        let key = keys_of(&place.at).last().map(|key| key.to_lowercase()).unwrap_or_default();
-        if is_chart(&tag) { key == "chart" } else { !key.ends_with("registry") }
+    let paths = &version.sides[1];
+    let named = if is_chart(&tag) {
+        let chart = edits::name_places(&tag.edit).into_iter().find(|place| keys_of(&place.at).last() == Some(&"chart"));
+        chart.and_then(|place| name_at(&place, &tag, paths, files))
+    } else {
+        image_at(&tag, paths, files)
     };
-    let named = edits::name_places(&tag.edit).iter().filter(is_name).find_map(|place| name_at(place, &tag, &version.sides[1], files));
 
     let of_item = match whole_value(&tag.edit.at) {
         [.., Step::Item(pairs), Step::Key(_)] => pairs.get("name").and_then(|name| name.as_str()).map(str::to_owned),

@@ -2,11 +2,11 @@
 
 use edits::Action;
 use model::decide::values::Kept;
-use model::request::ChangedPlace;
+use model::request::{ChangedPlace, FileEdit};
 use model::secrets::Patterns;
 use places::Places;
 
-use super::{Deploy, Given, NewVersion, Unplanned, table_of};
+use super::{Deploy, Given, NewVersion, Planned, Unplanned, table_of};
 use crate::file::{File, Files};
 use crate::layout::ServiceLayout;
 use crate::table::Known;
@@ -20,19 +20,32 @@ const BASE: (&str, &str) = (
     "kind: Deployment\nmetadata: {name: shop}\nspec: {template: {spec: {containers: [{name: app, image: 'r/shop:v1'}]}}}",
 );
 
-/// `words` has the service, the environment, the version and perhaps an image. A `+` marks a key that is added.
-fn planned_for(readable: &str, layout: &str, texts: &[(&str, &str)], words: &str) -> Result<String, Unplanned> {
-    let places = Places::of_path_template("access/{target_key}/{subject_id}.json");
-    let files: Files<'_> = texts.iter().map(|&(path, text)| (path, Ok(File::new(path, text, &places, Patterns::NONE, None)))).collect();
+fn files_of<'f>(texts: &[(&'f str, &'f str)], places: &'f Places) -> Files<'f> {
+    texts.iter().map(|&(path, text)| (path, Ok(File::new(path, text, places, Patterns::NONE, None)))).collect()
+}
+
+fn places() -> Places {
+    Places::of_path_template("access/{target_key}/{subject_id}.json")
+}
+
+/// `words` has the service, the environment, the version and perhaps an image.
+fn plan(readable: &str, layout: &str, files: &Files<'_>, words: &str, may_create: bool) -> Result<Planned, Unplanned> {
     let mut known = Known { layout: ServiceLayout::parse(layout).ok(), ..Known::default() };
-    known.read(&texts.iter().map(|(path, _)| (*path).to_owned()).collect(), &files);
+    known.read(&files.keys().map(|path| (*path).to_owned()).collect(), files);
     let table = table_of(known);
 
     let words: Vec<&str> = words.split(' ').collect();
     let version = NewVersion::parse(words[2]).unwrap();
     let given = Given { service: words[0], environment: words[1], version, image: words.get(3).copied() };
     let may_read = |path: &str| path.starts_with(readable);
-    let planned = Deploy::find(&table, given, &may_read)?.plan(&files)?;
+    Deploy::find(&table, given, &may_read)?.plan(files, &|_: &FileEdit| may_create)
+}
+
+/// A `+` marks a key that is added.
+fn planned_for(readable: &str, layout: &str, texts: &[(&str, &str)], words: &str) -> Result<String, Unplanned> {
+    let places = places();
+    let files = files_of(texts, &places);
+    let planned = plan(readable, layout, &files, words, true)?;
 
     let mut sentences = Vec::new();
     for file in &planned.edits {
@@ -215,4 +228,29 @@ fn only_a_tag_or_a_digest_is_a_version() {
     for text in ["", "r/shop:v2", "shop:v2", "$TAG", "v1 v2", "image.tag=v2", "v1@", "@sha256:4f", "v1@sha256:"] {
         assert!(NewVersion::parse(text).is_err(), "{text}");
     }
+}
+
+#[test]
+fn a_job_sees_the_key_of_an_image_whose_name_it_may_not_read() {
+    let shared = "image: {repository: r/hidden, tag: v1}\ndb: {image: {repository: redis, tag: '7'}}";
+    let texts = [("shop/values.yaml", shared), ("shop/pre.yaml", "db: {image: {repository: valkey}}")];
+    let of_job = |words| planned_for("shop/pre.yaml", HELM, &texts, words);
+
+    assert_eq!(of_job("shop pre v3"), Err(Unplanned::Image(vec!["image.tag".to_owned(), "valkey".to_owned()])));
+    for words in ["shop pre v3 image.tag", "shop pre v3 hidden"] {
+        assert_eq!(of_job(words).unwrap(), "shop/pre.yaml +image.tag=v3");
+    }
+}
+
+#[test]
+fn a_second_run_has_the_edits_of_the_run_that_has_added_an_item() {
+    let places = places();
+    let edits = |own: &str, may_create: bool| {
+        let files = files_of(&[BASE, ("shop/pre/kustomization.yaml", own)], &places);
+        plan("", KUSTOMIZE, &files, "shop pre v3", may_create).unwrap().edits
+    };
+
+    let added = "images: [{name: r/shop, newTag: v3}]";
+    assert_eq!(edits(added, true), edits("resources: [../base]", true));
+    assert!(!edits(added, false)[0].edit.create);
 }

@@ -1,12 +1,12 @@
 //! Makes the edits that give each key of one image its new version.
 
 use edits::images::{ImageRef, KeyKind};
-use edits::{Action, Edit, Step};
+use edits::{Action, Edit};
 use model::decide::values::{Kept, values_of};
 use model::request::{ChangedPlace, FileEdit};
 
 use super::images::{Image, is_digest};
-use super::{Given, Planned};
+use super::{Given, MayCreate, Planned};
 use crate::file::Files;
 use crate::file_names::is_chart;
 use crate::leaves::text_of;
@@ -43,10 +43,10 @@ impl<'v> NewVersion<'v> {
     }
 }
 
-pub(super) fn plan(image: &Image<'_>, given: Given<'_>, files: &Files<'_>) -> Result<Planned, String> {
+pub(super) fn plan(image: &Image<'_>, given: Given<'_>, files: &Files<'_>, may_create: MayCreate<'_>) -> Result<Planned, String> {
     let environment = given.environment;
     if image.versions.is_empty() {
-        return Err(format!("no file of {environment} has {}; add that key by a commit", image.name));
+        return Err(format!("no file of {environment} has {}; add that key by a commit", image.shown));
     }
 
     let mut planned = Planned::default();
@@ -56,7 +56,7 @@ pub(super) fn plan(image: &Image<'_>, given: Given<'_>, files: &Files<'_>) -> Re
         let has_digest_key = keys.iter().any(|key| is_digest(&key.pair.to));
         for key in keys {
             if let Some(new) = new_value(&key, given.version, has_digest_key)? {
-                add(version, &Copied { new: Kept::Value(new.into()), ..key }, environment, files, &mut planned)?;
+                add(version, &Copied { new: Kept::Value(new.into()), ..key }, environment, files, may_create, &mut planned)?;
             }
         }
     }
@@ -117,7 +117,14 @@ fn check_guessed_digest(version: &Version, environment: &str, files: &Files<'_>)
 }
 
 /// The edit has no condition. The rules of order decide, as for each change of a job.
-fn add(version: &Version, key: &Copied, environment: &str, files: &Files<'_>, planned: &mut Planned) -> Result<(), String> {
+fn add(
+    version: &Version,
+    key: &Copied,
+    environment: &str,
+    files: &Files<'_>,
+    may_create: MayCreate<'_>,
+    planned: &mut Planned,
+) -> Result<(), String> {
     let (place, value, create) = match &version.writing {
         Writing::Layered(layered) if !layered.own_files.contains(&key.pair.to.path) => {
             let Some(own) = overrides::find(key, layered, files).or_else(|| overrides::find(&only_tag(key)?, layered, files)) else {
@@ -131,7 +138,7 @@ fn add(version: &Version, key: &Copied, environment: &str, files: &Files<'_>, pl
             planned.notes.insert(format!("{environment} has inherited this version. From now on, {} overrides it.", own.place.path));
             (own.place, own.value, true)
         }
-        _ => (key.pair.to.clone(), text_in(&key.new).into(), key.old == Kept::Missing || is_plain_override(key)),
+        _ => (key.pair.to.clone(), text_in(&key.new).into(), key.old == Kept::Missing || may_have_been_added(key, may_create)),
     };
 
     let FileEdit { path, edit } = place;
@@ -149,9 +156,9 @@ fn add(version: &Version, key: &Copied, environment: &str, files: &Files<'_>, pl
 }
 
 /// A job that has added an override must send the same request when it runs again. But a rule may forbid `create` for an item of a list.
-fn is_plain_override(key: &Copied) -> bool {
+fn may_have_been_added(key: &Copied, may_create: MayCreate<'_>) -> bool {
     let is_after_other_key = key.layers.places[1].iter().any(|place| place.path != key.pair.to.path && !is_chart(&place.path));
-    is_after_other_key && key.pair.to.edit.at.iter().all(|step| matches!(step, Step::Key(_)))
+    is_after_other_key && may_create(&key.pair.to)
 }
 
 /// A kustomization can override the tag of a whole image, but not its text.

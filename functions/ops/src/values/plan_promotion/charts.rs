@@ -1,10 +1,10 @@
-//! Finds the doubts that only the other files of a chart show: a copy of a dependency, and an undeclared `appVersion`.
+//! Finds the doubts that only the other files of a chart show: a copy of a dependency, its templates, and an undeclared `appVersion`.
 
 use std::collections::BTreeMap;
 
 use deploys::charts::{is_of_dependencies, other_app_version};
 use deploys::promotion::Plan;
-use pipeline::charts::{ChartChange, other_copies};
+use pipeline::charts::{ChartChange, other_copies, other_defaults};
 use pipeline::contents::{self, Text, file_ids};
 use pipeline::forge::{At, ForgeResult};
 
@@ -29,7 +29,9 @@ pub(super) async fn add_doubts(
     }
 
     let doubts = other_copies(at, &changes, &BTreeMap::new()).await?;
+    let of_templates = other_defaults(at, &plans.iter().flat_map(|(_, plan)| plan.followed_charts.clone()).collect()).await?;
     for (_, plan) in plans.iter_mut() {
+        plan.doubts.extend(plan.followed_charts.iter().filter_map(|chart| of_templates.get(chart)).cloned());
         plan.doubts.extend(plan.edits.iter().filter_map(|file| doubts.get(&file.path)).flatten().cloned());
     }
     compare_app_versions(at, reach, plans).await

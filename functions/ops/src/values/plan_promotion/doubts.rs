@@ -124,7 +124,10 @@ impl Doubts<'_> {
         }
 
         let is_in_the_way = |mark: &Mark, copied: &Copied| {
-            sets(mark, &copied.pair.from) || mark.stage() == Stage::Proposed && copied.deciding().any(|place| sets(mark, place))
+            let is_in_source = promotion::in_source(copied).iter().flat_map(|source| &source.places).any(|place| sets(mark, place));
+            is_in_source
+                || sets(mark, &copied.pair.from)
+                || mark.stage() == Stage::Proposed && copied.deciding().any(|place| sets(mark, place))
         };
         let mut holds = self.unmerged_holds.iter();
         let Some(hold) = holds.find(|mark| plan.values.iter().any(|copied| is_in_the_way(mark, copied))) else { return };

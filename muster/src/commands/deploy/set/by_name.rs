@@ -28,7 +28,12 @@ pub(super) async fn change(connection: &Connection, set: &mut Set, environment: 
     let client = Client::connect(connection).await?;
     let to = set.options.which.choose_branch(&client, screen).await?;
     let order = PlanDeploy { target_key: to.target.clone(), service: set.file.clone(), environment, version, image: set.image.clone() };
+    let start = Instant::now();
     let planned = read_plan(&client, &order, &set.options.sending, screen).await.map_err(|failure| to.label.explain(failure))?;
+    // The wait for the plan and the wait for the result share the time.
+    if let Some(timeout) = &mut set.options.sending.timeout {
+        *timeout = timeout.saturating_sub(Duration::from_secs(start.elapsed().as_secs()));
+    }
     planned.notes.iter().for_each(|note| screen.progress(note));
     // Another repository can have the same paths.
     if to.label.repository.is_some() {

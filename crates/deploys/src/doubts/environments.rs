@@ -1,0 +1,228 @@
+//! Finds the doubts that only the other files of a declared environment show.
+//!
+//! The sender of a change may not be allowed to read these files. So a doubt has neither their paths nor their values.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use api::doubts::{Code, Doubt, Doubts};
+use edits::images::KeyKind;
+use edits::{Action, Step};
+use model::decide::values::Kept;
+use model::decide::values::stages::without_region;
+use model::request::{ChangedPlace, FileEdit};
+use model::secrets::Patterns;
+use places::Places;
+
+use super::patches::WidePatch;
+use super::uses::{left_behind, stages_in};
+use super::{ignored_field, may_be_ignored, object_at};
+use crate::app_version::is_empty;
+use crate::file::{File, Files};
+use crate::file_names::is_kustomization;
+use crate::inheritance::{Readers, Texts};
+use crate::layout::Chain;
+use crate::leaves::{keys_of, name_of};
+use crate::promotion::image_at;
+use crate::table::{Cell, Line, Table, slot_of};
+use crate::versions::{whole_value, without_name};
+
+/// The environments that read the files of some changes.
+pub struct Environments<'e> {
+    before: State<'e>,
+    after: State<'e>,
+}
+
+/// Their files at one time.
+struct State<'v> {
+    table: Table,
+    files: Files<'v>,
+    /// The positions of the lines that have a key of each file.
+    lines: BTreeMap<String, BTreeSet<usize>>,
+}
+
+fn chains_with<'t>(table: &'t Table, path: &str) -> Vec<&'t Chain> {
+    table.parts.iter().flat_map(|part| &part.chains).filter(|chain| chain.is_present && chain.position(path).is_some()).collect()
+}
+
+/// `None`: the cell has no tag of an image.
+fn tag_of(table: &Table, cell: &Cell) -> Option<String> {
+    let written = table.written_key(cell);
+    let value = &table.key(cell).value;
+    let is_tag = matches!(KeyKind::of_place(&written.place.as_ref()?.at), KeyKind::Tag | KeyKind::Image);
+    if !is_tag || !matches!(value, Kept::Value(_)) || is_empty(value) {
+        return None;
+    }
+    Some(without_name(&written.name, &value.in_words()?).trim_start_matches(':').to_owned())
+}
+
+impl Readers {
+    /// Keeps only the files that could give these edits a doubt, as far as the database knows them.
+    /// So the usual change of an environment's last file needs no other file.
+    pub fn keep_files_for_doubts(&mut self, edits: &[&FileEdit]) {
+        let table = Table::new(self.known.clone());
+        let mut tags = BTreeSet::new();
+        let mut with_equal_tags = BTreeSet::<&String>::new();
+        for (line, cell) in table.lines.iter().flat_map(|line| line.cells.iter().map(move |cell| (line, cell))) {
+            if tag_of(&table, cell).is_some_and(|tag| !tags.insert((line.part, &line.service, &cell.environment, tag))) {
+                with_equal_tags.extend(&cell.chain.files);
+            }
+        }
+
+        let exists = |path: &String| table.known.outlines.contains_key(path);
+        let mut wanted = BTreeSet::<&String>::new();
+        for FileEdit { path, edit } in edits.iter().filter(|file| matches!(file.edit.action, Action::Set(_))) {
+            let chains = chains_with(&table, path);
+            let has_later_files = chains.iter().all(|chain| chain.after(path).iter().any(exists));
+            let has_kustomization = chains.iter().flat_map(|chain| &chain.files).any(|file| is_kustomization(file));
+            let is_unclear_version = KeyKind::of_place(&edit.at).selects_release() && (has_kustomization || with_equal_tags.contains(path));
+            if has_later_files || is_unclear_version || may_be_ignored(edit) {
+                wanted.extend(chains.into_iter().flat_map(Chain::paths));
+            }
+        }
+        self.paths.retain(|path| wanted.contains(path));
+    }
+}
+
+impl<'v> State<'v> {
+    fn of(readers: &Readers, texts: &'v Texts, places: &'v Places, patterns: &'v Patterns) -> Self {
+        let files = readers.files(texts, places, patterns);
+        let table = readers.table_of(&files);
+        let mut lines = BTreeMap::<String, BTreeSet<usize>>::new();
+        for (position, line) in table.lines.iter().enumerate().filter(|(_, line)| line.part.is_some()) {
+            for key in line.cells.iter().flat_map(|cell| &cell.value.keys) {
+                lines.entry(table.known.keys[*key].path.clone()).or_default().insert(position);
+            }
+        }
+        Self { table, files, lines }
+    }
+
+    fn file(&self, path: &str) -> Option<&File<'v>> {
+        self.files.get(path)?.as_ref().ok()
+    }
+
+    /// The cells of this environment whose lines have a key in one of its files.
+    fn cells(&self, chain: &Chain) -> Vec<(&Line, &Cell)> {
+        let positions: BTreeSet<&usize> = chain.paths().filter_map(|path| self.lines.get(path)).flatten().collect();
+        let lines = positions.into_iter().map(|position| &self.table.lines[*position]);
+        let cells = lines.flat_map(|line| line.cells.iter().map(move |cell| (line, cell)));
+        cells.filter(|(_, cell)| cell.chain.environment == chain.environment && cell.chain.files == chain.files).collect()
+    }
+
+    fn image_of(&self, cell: &Cell) -> Option<String> {
+        let key = self.table.written_key(cell);
+        image_at(&FileEdit { path: key.path.clone(), edit: key.place.clone()? }, &cell.chain.files, &self.files)
+    }
+}
+
+impl<'e> Environments<'e> {
+    /// `texts` are those before and after all changes that land together.
+    pub fn new(readers: &Readers, texts: [&'e Texts; 2], places: &'e Places, patterns: &'e Patterns) -> Self {
+        let [before, after] = texts.map(|texts| State::of(readers, texts, places, patterns));
+        Self { before, after }
+    }
+
+    /// The doubts about the edits of one change.
+    pub fn doubts(&self, edits: &[FileEdit]) -> Doubts {
+        let mut doubts = Doubts::new();
+        for file in edits.iter().filter(|file| matches!(file.edit.action, Action::Set(_)) && self.after.file(&file.path).is_some()) {
+            let chains = chains_with(&self.after.table, &file.path);
+            if chains.is_empty() {
+                continue;
+            }
+
+            doubts.extend(self.ignored(file, &chains));
+            doubts.extend(self.overridden(file, edits, &chains));
+            for chain in chains {
+                doubts.extend(WidePatch::among(&chain.files, &self.before.files).iter().filter_map(|patch| patch.doubt_of(file)));
+                doubts.extend(self.other_uses(file, chain));
+            }
+        }
+        doubts
+    }
+
+    /// A doubt if Flux ignores the value in each environment.
+    fn ignored(&self, FileEdit { path, edit }: &FileEdit, chains: &[&Chain]) -> Option<Doubt> {
+        let own = self.after.file(path)?;
+        let mut doubt = None;
+        for chain in chains {
+            let layers: Vec<&File<'_>> = chain.files.iter().filter_map(|path| self.after.file(path)).collect();
+            doubt = Some(ignored_field(own, edit, &layers)?);
+        }
+        doubt
+    }
+
+    /// A doubt if each environment gets the key from another file. A default that only some of them override is ordinary.
+    fn overridden(&self, file: &FileEdit, all: &[FileEdit], chains: &[&Chain]) -> Option<Doubt> {
+        let slot = slot_of(&file.edit);
+        let is_set_too = |path: &str, its_slot: &str| all.iter().any(|other| other.path == path && slot_of(&other.edit) == its_slot);
+        let is_overridden = |chain: &&Chain| match self.cell_with(file, chain) {
+            Some((line, cell)) if line.is_version => {
+                let winner = self.after.table.written_key(cell);
+                winner.path != file.path && winner.place.as_ref().is_some_and(|place| !is_set_too(&winner.path, &slot_of(place)))
+            }
+            _ => self.last_with_same_key(file, chain).is_some_and(|path| !is_set_too(path, &slot)),
+        };
+        if !chains.iter().all(is_overridden) {
+            return None;
+        }
+
+        let environments: BTreeSet<&str> = chains.iter().map(|chain| without_region(&chain.environment)).collect();
+        Some(Code::Overridden.because(format!(
+            "no environment would get {}, because another file overrides it in {}; set the key in that file",
+            ChangedPlace(Some(&file.edit)).in_words(&file.path),
+            Vec::from_iter(environments).join(", ")
+        )))
+    }
+
+    /// The cell that has the edited key in one of its files, after the change.
+    fn cell_with(&self, file: &FileEdit, chain: &Chain) -> Option<(&Line, &Cell)> {
+        let key = self.after.table.number_of(&file.path, &ChangedPlace(Some(&file.edit)).key())?;
+        self.after.cells(chain).into_iter().find(|(_, cell)| cell.value.keys.contains(&key))
+    }
+
+    /// For a setting, of which the table knows no overrides. Tools merge lists, maps and kustomizations in many ways, so these do not count.
+    fn last_with_same_key<'c>(&self, FileEdit { path, edit }: &FileEdit, chain: &'c Chain) -> Option<&'c String> {
+        let at = whole_value(&edit.at);
+        let is_single = matches!(&edit.action, Action::Set(value) if edits::is_single(value));
+        let later = chain.after(path);
+        if later.is_empty() || !is_single || is_kustomization(path) || !at.iter().all(|step| matches!(step, Step::Key(_))) {
+            return None;
+        }
+
+        let object = object_at(self.after.file(path)?, edit);
+        later.iter().rfind(|other| {
+            let documents = self.after.file(other).and_then(|file| file.documents().ok()).unwrap_or_default();
+            let mut same_object = documents.iter().filter(|document| name_of(document) == object);
+            !is_kustomization(other) && same_object.any(|root| keys_of(at).into_iter().try_fold(root, |map, key| map.get(key)).is_some())
+        })
+    }
+
+    /// A doubt if the environment gets a new tag by this edit, and keeps the old one in another use of the image.
+    fn other_uses(&self, file: &FileEdit, chain: &Chain) -> Option<Doubt> {
+        let (line, cell) = self.cell_with(file, chain).filter(|(_, cell)| self.after.table.written_key(cell).path == file.path)?;
+        let new = tag_of(&self.after.table, cell)?;
+
+        let mut before = self.before.cells(chain);
+        before.retain(|(other, _)| other.service == line.service);
+        let (_, earlier) = before.iter().find(|(other, _)| other.row == line.row)?;
+        let old = tag_of(&self.before.table, earlier).filter(|old| *old != new)?;
+        let image = self.before.image_of(earlier)?;
+
+        let has_old = |state: &State<'_>, cell: &Cell| {
+            tag_of(&state.table, cell).as_ref() == Some(&old) && state.image_of(cell).as_ref() == Some(&image)
+        };
+        let stages = |state: &State<'_>, cell: &Cell| {
+            let key = state.table.written_key(cell);
+            let object = state.table.known.version(key).and_then(|found| found.object.as_deref()).unwrap_or_default();
+            let mut stages = stages_in(&format!("{} {object}", key.name));
+            stages.retain(|stage| !stages_in(&chain.environment).contains(stage));
+            stages
+        };
+        let own_stages = stages(&self.after, cell);
+        let staying =
+            self.after.cells(chain).into_iter().filter(|(other, its)| {
+                other.service == line.service && has_old(&self.after, its) && stages(&self.after, its) == own_stages
+            });
+        left_behind(&ChangedPlace(Some(&file.edit)).in_words(&file.path), staying.map(|(other, _)| other.row.key.clone()))
+    }
+}
