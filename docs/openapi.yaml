@@ -287,6 +287,7 @@ paths:
                           description: Seconds to wait, with 503.
                           type: integer
                           minimum: 1
+                  afterwards: { $ref: "#/components/schemas/Afterwards", description: "Only for a dry run of one grant that changes an access which the caller may read." }
         "400": { $ref: "#/components/responses/InvalidRequest" }
         "401": { $ref: "#/components/responses/NoPrincipal" }
         "403": { $ref: "#/components/responses/NotAllowed" }
@@ -683,11 +684,11 @@ paths:
     get:
       operationId: listHandCommits
       summary: The commits that have changed values without Muster, the newest first
-      description: The list covers the newest 5,000 changes of keys that have a history.
+      description: One call reads 5,000 changed keys. So a page may be short or empty although more follow, and a commit may continue on the next page.
       parameters:
         - { name: text, in: query, description: "The beginning of a commit, or a part of its author, a file, a key or a value.", schema: { type: string } }
         - { name: since, in: query, description: Only commits that Muster has found since then., schema: { type: string, format: date-time } }
-        - { name: cursor, in: query, description: "`next_cursor` of the page before.", schema: { type: integer, minimum: 1, maximum: 4294967295 } }
+        - { name: cursor, in: query, description: "`next_cursor` of the page before.", schema: { type: string } }
         - { name: limit, in: query, schema: { type: integer, minimum: 1, maximum: 100, default: 50 } }
       responses:
         "200":
@@ -854,7 +855,10 @@ paths:
 
         With `Accept: text/csv` or `format=csv` the answer is a table for spreadsheets, with up to 10,000 accesses. If there are
         more, the last line says so and contains the `cursor` of the rest. `muster accesses --csv` gets all.
-        For each item of `behind`, a line below the accesses begins with `NOT UP TO DATE`.
+        For each item of `behind`, a line below the accesses begins with `NOT UP TO DATE`, and for each of `gaps` with `NOT COMPLETE`.
+
+        For a day or a period, each grant that was in force during it is an entry, from `since` to `ended_at`. So one access can have several.
+        Their table has the further column `ended_at (UTC)`.
       parameters:
         - name: subject
           in: query
@@ -878,10 +882,18 @@ paths:
         - name: at
           in: query
           description: >-
-            The accesses at this time. A day means its end in UTC. Muster keeps the history of all accesses for ever. Of the
+            The accesses at this time, or during this day in UTC. Muster keeps the history of all accesses for ever. Of the
             `attributes` of a grant that has ended, it keeps only the role.
           schema: { type: string }
           example: "2026-03-01T12:00:00Z"
+        - name: since
+          in: query
+          description: The start of a period, in place of `at`. A day means its beginning in UTC.
+          schema: { type: string }
+        - name: until
+          in: query
+          description: The first moment after a period. A day means its end in UTC.
+          schema: { type: string }
         - name: format
           in: query
           schema: { enum: [json, csv] }
@@ -911,6 +923,11 @@ paths:
                     type: array
                     items: { $ref: "#/components/schemas/Behind" }
                   is_partial: { type: boolean, description: The caller may not read each access that could fit the query. Otherwise omitted. }
+                  is_unknown_target: { type: boolean, description: Muster has no record of `target`. Only for a caller who would see all its accesses. }
+                  gaps:
+                    description: The parts of the wanted time that Muster has not seen. Omitted if there is none.
+                    type: array
+                    items: { $ref: "#/components/schemas/Gap" }
                   renamed_to:
                     description: The new name of `target`, if a commit has renamed its file and you may see an access there.
                     type: string
@@ -1188,7 +1205,7 @@ paths:
       description: |
         Accepts the input of the function `ops`, with the caller as `actor`. The additional action `round` starts a round, as the
         function `claim-round` does. If the state does not allow an action, the answer has the outcome `refused` and a `reason`.
-        Callers who are no operators can use only the actions `get`, `try_rollback`, `plan_promotion` and `plan_deploy`, and readers also `log`.
+        Callers who are no operators can use only the actions `get`, `try_change`, `try_rollback`, `plan_promotion`, `plan_deploy` and `deploys_at`, and readers also `log`.
       requestBody:
         required: true
         content:
@@ -1199,7 +1216,7 @@ paths:
               required: [action]
               properties:
                 action:
-                  enum: [status, show, why, plan, get, try_rollback, plan_promotion, plan_deploy, doctor, trial, list_partitions, list_targets, log, set_partition, set_target, pause, resume,
+                  enum: [status, show, why, plan, get, try_change, try_rollback, plan_promotion, plan_deploy, deploys_at, doctor, trial, list_partitions, list_targets, log, set_partition, set_target, pause, resume,
                          list_rules, set_rules, split_partition, remove_partition, reset_sequence,
                          abort, requeue, unblock, accept, withdraw, recover, reopen, adopt, offboard,
                          unlock, bind, link, unlink, drift, audit, purge, forget, round]
@@ -1278,7 +1295,7 @@ paths:
         "400": { $ref: "#/components/responses/InvalidRequest" }
         "401": { $ref: "#/components/responses/NoPrincipal" }
         "403":
-          description: The caller is not an operator, or is locked out. Others may run only `get`, `try_rollback`, `plan_promotion` and `plan_deploy`, and readers also `log`.
+          description: The caller is not an operator, or is locked out. Others may run only `get`, `try_change`, `try_rollback`, `plan_promotion`, `plan_deploy` and `deploys_at`, and readers also `log`.
           content:
             application/problem+json:
               schema:
@@ -1296,7 +1313,7 @@ paths:
       operationId: postOpsRead
       summary: Read a value from the repository, try a rollback, or plan a promotion or a deploy
       description: |
-        Runs the actions `get`, `try_rollback`, `plan_promotion` and `plan_deploy`, with the same members, rights and answers as `POST /ops`. Jobs should use this route.
+        Runs the actions `get`, `try_change`, `try_rollback`, `plan_promotion`, `plan_deploy` and `deploys_at`, with the same members, rights and answers as `POST /ops`. Jobs should use this route.
         On AWS it has its own function, so many reads at once do not delay the orders of operators.
       requestBody:
         required: true
@@ -1307,10 +1324,11 @@ paths:
               additionalProperties: true
               required: [action]
               properties:
-                action: { enum: [get, try_rollback, plan_promotion, plan_deploy] }
+                action: { enum: [get, try_change, try_rollback, plan_promotion, plan_deploy, deploys_at] }
             examples:
               get: { value: { action: get, target_key: default, path: apps/shop.yaml, at: [image, tag] } }
               plan_deploy: { value: { action: plan_deploy, target_key: default, service: cart, environment: staging, version: v14 } }
+              deploys_at: { value: { action: deploys_at, target_key: default, time: "2026-01-31T14:00:00Z" } }
       responses:
         "200":
           description: The result of the action. Other members depend on the action.
@@ -1699,18 +1717,80 @@ components:
         plan_again: { type: boolean, description: "Of `try_rollback`: the trial has added the name of an image to the history, so get a new plan." }
         rejection: { type: [string, "null"], description: "Of `try_rollback`: why a round would reject the change." }
         services: { type: array, items: { $ref: "#/components/schemas/PromotedService" }, description: "Of `plan_promotion`, by name." }
-        doubts: { type: array, items: { $ref: "#/components/schemas/Doubt" }, description: "Of `try_rollback`: they cause the `rejection`, unless the change has `anyway`." }
+        doubts: { type: array, items: { $ref: "#/components/schemas/Doubt" }, description: "Of `try_change` and `try_rollback`: a round rejects the change for them, unless the change has `anyway`." }
         warnings: { type: array, items: { type: string }, description: "Of `try_rollback`: the doubts that the change has accepted, as sentences." }
         layout_problem: { type: string, description: "Of `plan_promotion`: why the present `muster-services.yaml` is not used." }
         candidates: { type: array, items: { type: string }, description: "Of `plan_promotion` and `plan_deploy`: what an unknown or ambiguous name may mean, or the images of a service with several." }
         edits: { type: array, items: { type: object, additionalProperties: true }, description: "Of `plan_deploy`: send them as `change.edits` of a change without `subject_id`." }
+        commit: { type: string, description: "The commit whose files were read. `deploys_at` omits it for a time before Muster's records." }
+        records_since: { $ref: "#/components/schemas/Time", description: "Of `deploys_at`, without `commit`: when the records begin." }
+        unseen_move:
+          description: "Of `deploys_at`: the branch has moved between these two reads. So `commit` is not sure, and was chosen by the dates of the commits."
+          type: object
+          required: [from_commit, since, to_commit, until]
+          properties:
+            from_commit: { type: string }
+            since: { $ref: "#/components/schemas/Time" }
+            to_commit: { type: string }
+            until: { $ref: "#/components/schemas/Time" }
+        rows: { type: array, items: { $ref: "#/components/schemas/PastRow" }, description: "Of `deploys_at`, by service." }
+        next_row: { type: [integer, "null"], description: "Of `deploys_at`: more rows follow. Send it as `first_row`." }
+        environments:
+          description: "Of `deploys_at`, in the order of promotion."
+          type: array
+          items:
+            type: object
+            required: [name, rank]
+            properties:
+              name: { type: string }
+              rank: { type: [integer, "null"] }
+        layout_problems: { type: array, items: { type: string }, description: "Of `deploys_at`: what Muster cannot use of the layout and the files of `commit`." }
       additionalProperties: true
+    PastRow:
+      description: One key of one service at an earlier time. `path` or `key` has `*` for the environment.
+      type: object
+      required: [service, path, key, is_version, is_compared, differs, values]
+      properties:
+        service: { type: string }
+        path: { type: string }
+        key: { type: string }
+        is_version: { type: boolean }
+        is_compared: { type: boolean, description: Production and the stage before it both had a value. }
+        differs:
+          type: array
+          items:
+            type: object
+            required: [environment, from]
+            properties:
+              environment: { type: string }
+              from: { type: string }
+        values:
+          type: array
+          items:
+            type: object
+            required: [environment, path, key, value, is_inherited]
+            properties:
+              environment: { $ref: "#/components/schemas/TextOrNull" }
+              path: { type: string }
+              key: { type: string }
+              value: { $ref: "#/components/schemas/TextOrNull" }
+              is_inherited: { type: boolean }
+    Gap:
+      description: A time for which the accesses of a partition may differ from what Git had.
+      type: object
+      required: [partition, since, until]
+      properties:
+        partition: { $ref: "#/components/schemas/PartitionKey" }
+        since:
+          description: Null if the records begin at `until`. Otherwise the branch has moved between both times, while Muster did not watch it.
+          $ref: "#/components/schemas/TimeOrNull"
+        until: { $ref: "#/components/schemas/Time" }
     Doubt:
       description: A reason for which an environment may not get what a change says.
       type: object
       required: [code, message]
       properties:
-        code: { enum: [unclear_object, stays_behind, not_compared, empty_tag, ignored_field, overwritten, chart_copy, chart_lock, moving_tag] }
+        code: { enum: [unclear_object, stays_behind, not_compared, empty_tag, ignored_field, overridden, overwritten, chart_copy, chart_lock, moving_tag] }
         message: { type: string }
     PromotedService:
       type: object
@@ -2162,6 +2242,14 @@ components:
         may_decide: { type: boolean }
         may_withdraw: { type: boolean }
         holds: { type: array, items: { type: string }, description: "The requests that hold one of its keys, unless another change has come between." }
+        rolled_back:
+          description: The next change of each of its keys was a rollback. Otherwise omitted.
+          type: object
+          required: [by, at, is_in_force]
+          properties:
+            by: { $ref: "#/components/schemas/TextOrNull" }
+            at: { $ref: "#/components/schemas/Time" }
+            is_in_force: { type: boolean, description: No change of these keys has followed. }
     Proposal:
       type: object
       required:
@@ -2264,7 +2352,7 @@ components:
         may_approve: { type: boolean, description: "As `may_decide`, but false while the rules are unconfirmed." }
         may_withdraw: { type: boolean, description: Muster would accept a withdrawal by this caller now. }
     Afterwards:
-      description: The earlier states of an access that return after a temporary role, one after the other. Omitted if there is none.
+      description: The earlier states of an access that return after a temporary role, one after the other. Omitted or empty if there is none.
       type: array
       items:
         type: object
@@ -2557,7 +2645,7 @@ components:
               needs_reason: { type: boolean }
     Me:
       type: object
-      required: [name, person, is_operator, is_reader, is_owner, has_sign_in, warnings, waiting_for_me]
+      required: [name, person, is_operator, is_reader, is_owner, has_sign_in, warnings, waiting_for_me, decisions_for_me]
       properties:
         name: { type: string, description: The value of `requested_by` in requests of this caller. }
         person: { $ref: "#/components/schemas/TextOrNull" }
@@ -2570,6 +2658,7 @@ components:
         has_reviews: { type: boolean, description: "The caller is an owner, a reader or an operator, and a rule asks for reviews." }
         warnings: { type: array, items: { type: string }, description: Sentences about the caller's token and about the rules. }
         waiting_for_me: { type: integer, description: Number of proposals that the caller may decide now. }
+        decisions_for_me: { type: integer, description: "The same, but the proposals of one promotion count once." }
     Origin:
       description: Who asked, why, and what allowed it. Each member is omitted where it does not apply.
       type: object
@@ -2806,6 +2895,9 @@ components:
             may_end_role: { type: boolean, description: "The caller may send `DELETE /temporary-roles/{operation_id}`. Omitted if false." }
             earlier_break_glass: { type: boolean, description: One of these grants was a break-glass request. Omitted if false. }
             expires_at: { $ref: "#/components/schemas/TimeOrNull" }
+            ended_at:
+              description: Only for a day or a period. When a later grant replaced this one, or the access ended. Omitted while it is in force.
+              $ref: "#/components/schemas/Time"
             operation_id:
               description: The request that granted it.
               $ref: "#/components/schemas/OperationId"
@@ -3087,6 +3179,7 @@ components:
           type: array
           items: { type: string }
         has_unlisted: { type: boolean, description: More files may have changed. }
+        warning: { type: string, description: All this in sentences. }
         error:
           description: Why the last attempt failed. Null if none has failed, and for a caller who gets no paths.
           $ref: "#/components/schemas/TextOrNull"
@@ -3249,7 +3342,8 @@ components:
           properties:
             type: { type: string, enum: [/problems/too-large] }
             bytes: { type: integer }
-            bytes_max: { enum: [262144, 4194304] }
+            is_bytes_exact: { type: boolean, description: "If false, Muster has stopped reading, and the body has at least `bytes`." }
+            bytes_max: { enum: [262144, 1048576, 4194304, 5242880] }
     IdempotencyKeyReused:
       description: It has `operation_id` or `proposal_id`, unless the first call with this key was refused.
       allOf:

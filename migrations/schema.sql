@@ -1,7 +1,7 @@
 -- The tables of Muster, as all migrations together make them. A test compares this file with a migrated database.
 -- It is no migration, so do not create a database from it: run `muster migrate`.
 --
--- Newest migration: 75
+-- Newest migration: 78
 --
 --   1. The core: requests, batches and accesses
 --   2. Around the core: partitions, targets, contents and effects
@@ -763,6 +763,13 @@ CREATE TABLE value_change (
   KEY idx_value_seen (seen_at)
 ) ENGINE = InnoDB;
 
+-- The harmless values of a change that has not landed, after the purge of its content. Lists make its title from them.
+CREATE TABLE asked_value (
+  operation_id VARCHAR(36) COLLATE ascii_bin NOT NULL,
+  asked        MEDIUMTEXT COLLATE utf8mb4_bin NOT NULL,    -- JSON: the file, the place and the new value of its first keys
+  PRIMARY KEY (operation_id)
+) ENGINE = InnoDB;
+
 -- A request or a proposal that belongs to a promotion. These rows are never purged, so an old promotion can still be rolled back.
 CREATE TABLE promotion_part (
   id           VARCHAR(36) COLLATE ascii_bin NOT NULL,      -- of a request or a proposal
@@ -866,6 +873,21 @@ CREATE TABLE branch_commit (
   PRIMARY KEY (project, target_branch, number),
   KEY idx_branch_commit (commit_sha),
   KEY idx_commit_batch (batch_id)
+) ENGINE = InnoDB;
+
+-- Each move of the position. It tells which commit was the head at an earlier time.
+CREATE TABLE branch_head (
+  id            BIGINT UNSIGNED NOT NULL AUTO_INCREMENT,
+  project       VARCHAR(255) COLLATE ascii_bin NOT NULL,
+  target_branch VARCHAR(255) COLLATE ascii_bin NOT NULL,
+  head_sha      VARCHAR(64) COLLATE ascii_bin NOT NULL,
+  at            DATETIME(6) NOT NULL,                       -- when Muster first saw this head
+  earlier_sha   VARCHAR(64) COLLATE ascii_bin NULL,         -- the position before; NULL: not known
+  earlier_at    DATETIME(6) NULL,                           -- when Muster last saw that one
+  is_unwatched  TINYINT NOT NULL DEFAULT 0,                 -- 1: Muster was stopped between both times, or has lost their records
+
+  PRIMARY KEY (id),
+  KEY idx_head_at (project, target_branch, at)
 ) ENGINE = InnoDB;
 
 -- What is left to read of the commits up to the position. A row stays until its work is done.

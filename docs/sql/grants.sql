@@ -75,6 +75,7 @@ GRANT UPDATE (path, first_path, old_sha, partition_key, target_key), DELETE ON m
 GRANT INSERT, UPDATE, DELETE ON muster.file_move TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT INSERT, UPDATE, DELETE ON muster.unread_work TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT INSERT, DELETE ON muster.branch_commit TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
+GRANT INSERT ON muster.branch_head TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT INSERT, DELETE ON muster.file_outline TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
 
 -- They record the entries that persons have edited, and only ops confirms them. admit asks for a comparison before it refuses a revoke.
@@ -93,6 +94,8 @@ GRANT UPDATE (path, partition_key) ON muster.request_path TO 'muster_claim_round
 -- A round sends a replaced value again if its replacement does not land.
 GRANT INSERT, DELETE ON muster.place_mark TO 'muster_claim_round'@'%', 'muster_ops'@'%';
 GRANT INSERT ON muster.promotion_part TO 'muster_claim_round'@'%', 'muster_ops'@'%';
+-- After a restore, each reader of the branch stores the lost holds and build numbers.
+GRANT INSERT ON muster.place_mark TO 'muster_settle'@'%', 'muster_sweep'@'%';
 
 -- A round stores the files that a check applies. sweep stores the results of these checks.
 GRANT INSERT, UPDATE ON muster.apply_state TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
@@ -128,6 +131,7 @@ GRANT UPDATE (subject_id, actor) ON muster.binding_history TO 'muster_ops'@'%';
 GRANT UPDATE (key_name, place, old_value, new_value, author) ON muster.value_change TO 'muster_ops'@'%';
 GRANT UPDATE (folded_subject, reviewer, comment) ON muster.review TO 'muster_ops'@'%';
 GRANT UPDATE (role) ON muster.grant_role TO 'muster_ops'@'%';
+GRANT UPDATE (asked) ON muster.asked_value TO 'muster_ops'@'%';
 GRANT UPDATE, DELETE ON muster.spelling TO 'muster_ops'@'%';
 GRANT UPDATE, DELETE ON muster.change_pair TO 'muster_ops'@'%';
 
@@ -163,4 +167,5 @@ GRANT UPDATE, DELETE ON muster.operation_content TO 'muster_sweep'@'%', 'muster_
 GRANT UPDATE, DELETE ON muster.request_path TO 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT UPDATE (recorded_at) ON muster.value_change TO 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT INSERT ON muster.grant_role TO 'muster_sweep'@'%', 'muster_ops'@'%';
+GRANT INSERT ON muster.asked_value TO 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT DELETE ON muster.outbox TO 'muster_sweep'@'%', 'muster_ops'@'%';

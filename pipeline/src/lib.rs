@@ -13,6 +13,7 @@ pub mod deadline;
 pub mod difference;
 pub mod forge;
 mod history;
+pub mod inherited_values;
 pub mod known_targets;
 pub mod outbound;
 pub mod past;

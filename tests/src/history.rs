@@ -22,7 +22,7 @@ const OPERATION: &str = "CONCAT('01880000-0000-7000-8000-', LPAD(LOWER(HEX(n)), 
 const AT: &str = "TIMESTAMP'2025-01-01 00:00:00' + INTERVAL n SECOND";
 
 /// Half of the accesses were revoked since; the last state of their bindings is CLOSED.
-const PARTS: [Part; 23] = [
+const PARTS: [Part; 24] = [
     Part {
         table: "merge_batch",
         columns: "id, partition_key, status, claim_token, trigger_kind, requested_by, mr_iid, mr_url, start_sha, head_sha, merge_sha, code, \
@@ -106,6 +106,7 @@ const PARTS: [Part; 23] = [
         values: "@operation, CONCAT('old-', n % 50), 1, @operation, 1",
         per_batch: false,
     },
+    Part { table: "asked_value", columns: "operation_id, asked", values: "@operation, '[]'", per_batch: false },
     Part { table: "grant_role", columns: "operation_id, role", values: "@operation, '\"reader\"'", per_batch: false },
     Part {
         table: "review",

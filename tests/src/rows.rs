@@ -80,8 +80,10 @@ fn right_row(table: &str) -> Vec<(&'static str, String)> {
         ],
         "due_comparison" => &[("operation_id", ID), ("partition_key", "'p'"), ("target_key", "'t'"), ("due_at", "'2030-01-01'")],
         "hand_edit" => &[("operation_id", ID), ("target_key", "'t'"), ("kind", "1"), ("is_confirmed", "0")],
+        "branch_head" => &[("project", "'p'"), ("target_branch", "'b'"), ("head_sha", "'a'"), ("at", "'2030-01-01'")],
         "file_outline" => &[("project", "'p'"), ("target_branch", "'b'"), ("path", "'a'"), ("outline", "'{}'")],
         "due_return" => &[("operation_id", ID)],
+        "asked_value" => &[("operation_id", ID), ("asked", "'[]'")],
         "grant_role" => &[("operation_id", ID), ("role", "'null'")],
         "review" => &[
             ("review_id", ID),

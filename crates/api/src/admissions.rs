@@ -4,6 +4,7 @@ use model::state::{Action, OperationStatus, ProposalStatus};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
+use super::accesses::ReturningAccess;
 use super::named::Named;
 
 /// The body of a request. The server reads it with [`model::request::Request::parse`], which reports all problems at once.
@@ -129,6 +130,9 @@ fn flag_or_null<'de, D: serde::Deserializer<'de>>(from: D) -> Result<bool, D::Er
 #[derive(Debug, Serialize, Deserialize)]
 pub struct ItemResults<Item> {
     pub results: Vec<Item>,
+    /// Only for a dry run of one grant that changes an access which the caller may read: what would return at its end.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub afterwards: Option<Vec<ReturningAccess>>,
 }
 
 /// What `POST /requests` would answer to one item: it has `request` or `problem`.

@@ -20,6 +20,9 @@ pub struct Behind {
     pub has_unlisted: bool,
     /// Why the last attempt failed. `None`: none has failed, or the caller may not read it.
     pub error: Option<String>,
+    /// All this in sentences. The server makes them last, from what the caller may read.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub warning: String,
 }
 
 impl Behind {

@@ -41,6 +41,9 @@ pub struct Me {
     pub warnings: Vec<String>,
     /// Number of proposals that the caller may decide now.
     pub waiting_for_me: u64,
+    /// The same, but the proposals of one promotion count once.
+    #[serde(default)]
+    pub decisions_for_me: u64,
 }
 
 impl Me {

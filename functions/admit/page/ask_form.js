@@ -1,8 +1,8 @@
-// The form that asks for an access, with what its rules allow. The server decides; this only predicts.
+// The form that asks for an access, with what its rules allow. The server decides, and says which role would return.
 
 import { accessEnd, accessState, afterwardsInWords } from "muster/accesses.js";
 import { go } from "muster/address.js";
-import { postRequest, read } from "muster/api.js";
+import { newKey, post, postRequest, read } from "muster/api.js";
 import { element, panel, row, rows, time } from "muster/elements.js";
 import { commentInput, field, offerOptions, selectInput, textInput, writingForm } from "muster/forms.js";
 import { isMe, me } from "muster/header.js";
@@ -16,7 +16,7 @@ import { attributesInWords } from "muster/words.js";
 
 /** What a person has in the target. `isSure`: without `access`, the person has none. @typedef {{access?: Access, isSure: boolean}} Held */
 
-/** The form reads the access of another person when the user has stopped typing for this time. */
+/** The form asks the server when the user has stopped typing for this time. */
 const TYPING_MS = 300;
 
 /** @param {string} name */
@@ -62,6 +62,8 @@ export class AskForm {
   present = element("div", {});
   /** By the name of another person. @type {Map<string, Held>} */
   held = new Map();
+  /** By the JSON of a request: what would follow its end. @type {Map<string, ReturningAccess[] | undefined>} */
+  returning = new Map();
 
   /**
    * @param {Offer} offer
@@ -95,8 +97,14 @@ export class AskForm {
       const person = this.person();
       setTimeout(() => person === this.person() && this.readHeld(person), TYPING_MS);
     });
-    this.form.addEventListener("input", () => this.adapt());
+    this.form.addEventListener("input", () => this.follow());
+    this.follow();
+  }
+
+  follow() {
     this.adapt();
+    const request = JSON.stringify(this.request());
+    setTimeout(() => request === JSON.stringify(this.request()) && this.readReturning(), TYPING_MS);
   }
 
   person() {
@@ -109,7 +117,7 @@ export class AskForm {
     const page = await read("accesses", { subject: person, target: this.offer.target_key }).catch(() => null);
     if (!page) return;
     this.held.set(person, { access: page.accesses[0], isSure: !page.is_partial });
-    this.adapt();
+    this.follow();
   }
 
   /** @returns {Held} */
@@ -132,12 +140,25 @@ export class AskForm {
     return !this.returnsField.hidden && this.returns.checked;
   }
 
-  /** What would follow the end of the request. @param {Access} access @returns {ReturningAccess[]} */
-  afterwards(access) {
-    const keepsReturn = this.isExtension() || this.length.choice.value === "keep";
-    const present = { attributes: access.attributes ?? {}, expires_at: access.expires_at };
-    const states = [...(this.returnsAfterwards() ? [present] : []), ...(access.afterwards ?? [])];
-    return keepsReturn || this.returnsAfterwards() ? states.filter((state) => lastsLongerThan(state, this.length.seconds())) : [];
+  /** Sends the request as a dry run, if the person has an access that might return. */
+  async readReturning() {
+    const request = this.request();
+    const name = JSON.stringify(request);
+    const left = this.length.seconds();
+    if (this.returning.has(name) || !this.heldNow().access || left <= 0 || left === Infinity) return;
+
+    this.returning.set(name, undefined);
+    const item = { ...request, idempotency_key: newKey(), reason: "A dry run of the form" };
+    const answer = await post("requests/batch", { requests: [item], dry_run: true }).catch(() => null);
+    // A refusal may pass, so the next input asks again.
+    if (!answer?.afterwards) return void this.returning.delete(name);
+    this.returning.set(name, answer.afterwards);
+    this.adapt();
+  }
+
+  /** What would follow the end of the request, if the server has said so. */
+  afterwards() {
+    return this.returning.get(JSON.stringify(this.request()));
   }
 
   /** @param {Rule[]} forPerson */
@@ -168,8 +189,7 @@ export class AskForm {
     const left = this.length.seconds();
     if (left <= 0 || left === Infinity) return;
     const start = rule.approvals > 0 && this.length.isDuration() ? "If it is approved now, it ends on " : "It ends on ";
-    const { access } = this.heldNow();
-    const states = access ? this.afterwards(access) : [];
+    const states = this.afterwards() ?? [];
     this.outlook.append(element("span", {}, " ", start, time(new Date(Date.now() + left * 1000).toISOString()),
       states.length > 0 && [", then ", afterwardsInWords(states)], "."));
   }
@@ -181,7 +201,7 @@ export class AskForm {
     if (left <= 0 || left === Infinity || this.returnsAfterwards()) return null;
     if (!access) return isSure || !this.length.hasNewEnd() ? null : ["If the person has an access already, all of it ends then."];
 
-    if (access.afterwards && this.afterwards(access).length === 0) {
+    if (access.afterwards && this.afterwards()?.length === 0) {
       return ["This takes away what would return: ", afterwardsInWords(access.afterwards), "."];
     }
     const present = access.expires_at ? ["now ends on ", time(access.expires_at)] : ["now has no end"];
@@ -225,16 +245,20 @@ export class AskForm {
     this.warnings.hidden = !this.warnings.hasChildNodes();
   }
 
-  async send() {
+  /** Without its reason. */
+  request() {
     const chosen = this.role.value.trim();
     const { access } = this.heldNow();
     // New attributes replace all old ones, so the others are sent again.
     const attributes = chosen || access?.attributes?.role ? { ...access?.attributes, role: chosen || null } : undefined;
-    const answer = await postRequest({
+    return {
       action: "grant", subject_id: this.person(), target_key: this.offer.target_key, attributes, ...this.length.end(),
-      reason: this.reason.value.trim() || undefined, temporary: this.returnsAfterwards() || undefined,
-      break_glass: this.emergency.checked || undefined,
-    });
+      temporary: this.returnsAfterwards() || undefined, break_glass: this.emergency.checked || undefined,
+    };
+  }
+
+  async send() {
+    const answer = await postRequest({ ...this.request(), reason: this.reason.value.trim() || undefined });
     go(answer.operation_id ? `#/request/${answer.operation_id}` : `#/proposals/${answer.proposal_id}`);
   }
 }

@@ -4,8 +4,6 @@ import { ago, element, escaped, factList, HIDDEN } from "muster/elements.js";
 
 /** @import { Change, ChangedValue, EntryEdit as Edit, InheritedValue } from "muster/answers.js" */
 
-/** A line of the server that describes one new value. A value with a comma is in quotes. */
-const ONE_VALUE = /^(\S+): (\S+) = ([^,"]*|"(?:[^"\\]|\\.)*")$/;
 /** The members of an edit that an approver reads first. The others follow under their own names. @type {Record<string, string>} */
 const EDIT_WORDS = { set: "Value", unset: "Delete", add: "Add", remove: "Remove", was: "Only if", create: "Create" };
 /** @type {Record<string, string>} */
@@ -46,15 +44,6 @@ export function valueList(values) {
     element("div", { class: "quiet" }, escaped(`${value.path} ${value.key}`, HIDDEN)), element("strong", {}, arrow(value)),
     value.old_since && !value.old_inherited
       && element("div", { class: "quiet" }, code(String(value.old)), " was merged ", ago(value.old_since), "."))));
-}
-
-/**
- * @param {string[]} lines the server's description of a change, one line for each file
- * @returns {[string, string | HTMLElement | null][]}
- */
-export function changeFacts(lines) {
-  const [, file, key, value] = (lines.length === 1 && lines[0].match(ONE_VALUE)) || [];
-  return file ? [["File", file], ["Key", code(key)], ["Value", code(value)]] : [["Changes", changeList(lines)]];
 }
 
 /** @param {Edit["at"]} steps @returns {string} such as `containers[name=shop].image` */

@@ -1,8 +1,8 @@
 // The view "Edits in Git": the values that people have changed by hand. From the audit log also edited accesses, and moved files.
 
 import { nextPage } from "muster/address.js";
-import { post, read, Refusal } from "muster/api.js";
-import { commitRow, RECENT_DAYS, recentSince } from "muster/commits.js";
+import { post, Refusal } from "muster/api.js";
+import { commitRow, findCommits, RECENT_DAYS, recentSince } from "muster/commits.js";
 import { ago, command, element, empty, panel, row, rows, screenOf } from "muster/elements.js";
 import { seesAll } from "muster/header.js";
 import { personLink, targetLink } from "muster/titles.js";
@@ -54,13 +54,15 @@ async function accessEdits() {
 
 /** @param {URLSearchParams} query */
 export async function handEditsView(query) {
+  const text = query.get("text");
   const [{ commits, next_cursor }, accesses] = await Promise.all([
-    read("values/commits", { limit: "20", cursor: query.get("cursor") }), accessEdits(),
+    findCommits({ text, limit: "20", cursor: query.get("cursor") }), !text && accessEdits(),
   ]);
+  const none = next_cursor || query.has("cursor") ? "None on this page." : "Muster has found none in the files that you may read.";
   const view = screenOf("Edits in Git", null, element("p", { class: "lead" }, "What people have changed without Muster."),
-    panel("Versions and other values", null, rows(commits.map(commitRow), "Muster has found none in the files that you may read."),
+    panel(text ? `Commits that match ${text}` : "Versions and other values", null, rows(commits.map(commitRow), none),
       nextPage("Older commits", next_cursor && { cursor: next_cursor })),
-    panel(`Accesses and moved files, in ${RECENT_DAYS} days`, null, accesses));
+    accesses && panel(`Accesses and moved files, in ${RECENT_DAYS} days`, null, accesses));
   view.dataset.againMs = String(AGAIN_MS);
   return view;
 }

@@ -17,6 +17,7 @@ import { sentence } from "muster/words.js";
  */
 export const SIGNED_OUT = {
   name: "", person: null, is_operator: false, is_reader: false, is_owner: false, warnings: [], waiting_for_me: 0,
+  decisions_for_me: 0,
 };
 export let me = SIGNED_OUT;
 

@@ -105,6 +105,6 @@ export class Length {
   end() {
     if (this.isDuration()) return { duration_s: this.seconds() };
     if (this.choice.value === "keep") return {};
-    return { expires_at: this.choice.value === "day" ? this.endOfDay().toISOString() : "never" };
+    return { expires_at: this.choice.value === "day" ? this.endOfDay().toJSON() : "never" };
   }
 }

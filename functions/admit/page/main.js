@@ -13,6 +13,7 @@ import { fill, me, seesAll, setInboxCount, setMe, showHeader, SIGNED_OUT } from 
 import { inboxView } from "muster/inbox.js";
 import { myRequestsView } from "muster/my_requests.js";
 import { readNotice, showNotice, tell } from "muster/notices.js";
+import { pastAccessesView } from "muster/past_accesses.js";
 import { personView } from "muster/persons.js";
 import { promotionView } from "muster/promotions.js";
 import { openProposalsView, proposalView } from "muster/proposals.js";
@@ -65,7 +66,7 @@ async function view() {
   // A view must not fail because of a number in the header. Beside the reviews themselves, that number is as new as they are.
   const showsReviews = ["", "inbox", "decisions", "reviews"].includes(shownView().kind);
   const [due] = await Promise.all([ownReviews(showsReviews).catch(() => null), readRepositories()]);
-  const inboxCount = me.waiting_for_me + (due?.reviews.length ?? 0);
+  const inboxCount = me.decisions_for_me + (due?.reviews.length ?? 0);
   setInboxCount(inboxCount, Boolean(due?.next_cursor));
   const first = shownView().kind === "" && await firstView(inboxCount);
   // The user may have chosen a view in between.
@@ -80,6 +81,7 @@ async function view() {
   if (kind === "ask") return id ? askView(id) : offersView(query);
   if (kind === "accesses") return myAccessesView(query);
   if (kind === "requests") return myRequestsView(query);
+  if (kind === "targets" && query.get("view") === "past") return pastAccessesView(query);
   if (kind === "targets") return id ? holdersView(id, query) : targetsView(query);
   if (kind === "persons" && id) return personView(id, query);
   if (kind === "partition") return partitionView(id);

@@ -3,7 +3,7 @@
 import { afterwardsInWords } from "muster/accesses.js";
 import { read } from "muster/api.js";
 import { applyInWords } from "muster/apply.js";
-import { arrow, changeFacts, changeList, code, ownChanges, valueList } from "muster/changes.js";
+import { arrow, changeList, code, ownChanges, valueList } from "muster/changes.js";
 import { ago, between, duration, element, factList, link, linked, outside, panel, row, rows, screenOf, table,
   time } from "muster/elements.js";
 import { quoted } from "muster/proposals.js";
@@ -110,7 +110,7 @@ function factsAndMoments(facts, moments) {
 
 /** @param {Request} request @returns {[string, Part | Part[]][]} */
 function valueFacts({ values = [], changes = [], status, target_key }) {
-  if (values.length === 0) return changeFacts(changes);
+  if (values.length === 0) return [["Changes", changeList(changes)]];
   const isListed = values.length < VALUES_MAX && values.every((value) => value.new !== null);
   if (values.length > 1) return [["Values", valueList(values)], ["Changes", isListed ? null : changeList(changes)]];
   const [value] = values;

@@ -2,7 +2,7 @@
 
 import { nextPage, withQuery } from "muster/address.js";
 import { read, Refusal } from "muster/api.js";
-import { commitRow, recentSince } from "muster/commits.js";
+import { commitRow, findCommits, recentSince } from "muster/commits.js";
 import { readValues, valueTables } from "muster/deploys.js";
 import { element, link, panel, rows, screenOf } from "muster/elements.js";
 import { field, searchForm, textInput } from "muster/forms.js";
@@ -77,9 +77,11 @@ async function withCommit(search) {
 
 /** @param {Record<string, string>} query of `GET /values/commits` */
 async function byHand(query) {
-  const { commits, next_cursor } = await read("values/commits", query);
-  const more = next_cursor && link("#/edits", "All commits by hand");
-  return commits.length > 0 && panel("Commits by hand", more, rows(commits.map(commitRow)));
+  const { commits, next_cursor } = await findCommits(query);
+  const more = next_cursor && (query.text
+    ? link(withQuery("#/edits", { text: query.text, cursor: next_cursor }), "Search older commits")
+    : link("#/edits", "All commits by hand"));
+  return (commits.length > 0 || more) && panel("Commits by hand", more, rows(commits.map(commitRow), "None among the newest ones."));
 }
 
 /** A section for each other kind of thing that has the text. @param {string} search */

@@ -6,5 +6,6 @@ pub(crate) mod outcomes;
 pub(crate) mod post_batch;
 pub(crate) mod post_request;
 mod read_files;
+mod returning;
 mod unknown_names;
 pub(crate) mod unseen_entry;

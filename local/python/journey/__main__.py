@@ -10,27 +10,30 @@ import traceback
 from collections.abc import Callable, Sequence
 from typing import TypeVar
 
-from journey import program_steps, round_steps, secret_steps, stack_steps, steps
+from journey import month, program_steps, round_steps, secret_steps, stack_steps, steps
 from journey.database import Database
 from journey.deployment import Deployment
 from journey.on_serve import OnServe
 from journey.on_stack import OnStack
 from journey.release import Release
-from journey.team import intruder_steps, page_steps, renewal_steps
+from journey.team import incident_steps, intruder_steps, page_steps, renewal_steps
 from journey.team import steps as team_steps
 from journey.team.company import Company
 from journey.team.on_serve import TeamOnServe
 from journey.team.on_stack import TeamOnStack
 from journey.team.site import Team
 
-Chosen = TypeVar("Chosen", bound=Deployment | Team)
+Chosen = TypeVar("Chosen", bound=Deployment | Team | month.Month)
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="journey", description=__doc__)
     parser.add_argument(
-        "--only", choices=["serve", "stack", "page"], help="one deployment; or only the team on serve, which tests the page"
+        "--only",
+        choices=["serve", "stack", "page", "month"],
+        help="one deployment; or only the team on serve, which tests the page; or only the month with a restore",
     )
+    parser.add_argument("--long", action="store_true", help="also the costly special cases, such as an outage of the CI, and the month")
     parser.add_argument("--muster", type=pathlib.Path, help="the program")
     parser.add_argument("--functions", type=pathlib.Path, help="the folder with NAME/bootstrap")
     parser.add_argument("--archive", type=pathlib.Path, help="an unpacked archive of `make package`, instead of the checkout's files")
@@ -46,9 +49,11 @@ def main() -> int:
         if options.only in (None, "serve"):
             runs.append(pool.submit(on_serve, OnServe(release, database, folder)))
         if options.only in (None, "serve", "page"):
-            runs.append(pool.submit(team_on_serve, TeamOnServe(release, database, company, folder)))
+            runs.append(pool.submit(team_on_serve, TeamOnServe(release, database, company, folder), options.long))
         if options.only in (None, "stack"):
             runs.append(pool.submit(on_stack, OnStack(release, database, folder), company))
+        if options.only == "month" or (options.long and options.only is None):
+            runs.append(pool.submit(one_month, month.Month(release.muster, folder)))
         return 0 if all(run.result() for run in runs) else 1
 
 
@@ -57,9 +62,15 @@ def on_serve(site: OnServe) -> bool:
         return walk(site, [*steps.ALL, *program_steps.ALL, *secret_steps.ALL])
 
 
-def team_on_serve(team: TeamOnServe) -> bool:
+def team_on_serve(team: TeamOnServe, is_long: bool) -> bool:
+    incidents = incident_steps.ALL if is_long else []
     with team.running:
-        return walk(team, [*team_steps.FIRST, *renewal_steps.ALL, *page_steps.ALL, *intruder_steps.ALL, *team_steps.LAST])
+        return walk(team, [*team_steps.FIRST, *renewal_steps.ALL, *page_steps.ALL, *incidents, *intruder_steps.ALL, *team_steps.LAST])
+
+
+def one_month(site: month.Month) -> bool:
+    with site.running:
+        return walk(site, month.ALL)
 
 
 def on_stack(site: OnStack, company: Company) -> bool:

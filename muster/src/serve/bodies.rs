@@ -16,6 +16,7 @@ const MIB: usize = 1024 * 1024;
 const BODY_BYTES_READ: usize = 5 * MIB;
 /// Such a body never waits for room. The number of connections limits their sum.
 const SMALL_BYTES: usize = 64 * 1024;
+const INVALID: ProblemType = ProblemType { status: 400, name: "invalid-request", title: "The request is not valid" };
 const TOO_LARGE: ProblemType = ProblemType { status: 413, name: "too-large", title: "The body is too large" };
 const TOO_SLOW: ProblemType = ProblemType { status: 408, name: "too-slow", title: "The body did not arrive in time" };
 
@@ -50,10 +51,10 @@ impl Bodies {
         let most = declared.map_or(BODY_BYTES_READ, |bytes| bytes.min(BODY_BYTES_READ));
         let mut bytes = Vec::with_capacity(most.min(SMALL_BYTES));
         while let Some(frame) = poll_fn(|context| Pin::new(&mut body).poll_frame(context)).await {
-            let Ok(piece) = frame.map_err(|_| too_large(parts.uri.path()))?.into_data() else { continue };
+            let Ok(piece) = frame.map_err(|_| incomplete())?.into_data() else { continue };
             let size = bytes.len() + piece.len();
             if size > most {
-                return Err(too_large(parts.uri.path()));
+                return Err(too_large(parts.uri.path(), declared, size));
             }
             if size > SMALL_BYTES && bytes.len() <= SMALL_BYTES {
                 // All at once, or two bodies could each wait for the other's room.
@@ -67,14 +68,37 @@ impl Bodies {
     }
 }
 
-fn too_large(path: &str) -> Problem {
+/// The connection has ended inside the body, or a chunk is malformed.
+fn incomplete() -> Problem {
+    let why = "the body is incomplete";
+    INVALID.because(format!("nothing was done, because {why}; send it again")).with("errors", vec![why])
+}
+
+/// A body in chunks has no `declared` length, and Muster does not read it to its end.
+fn too_large(path: &str, declared: Option<usize>, read: usize) -> Problem {
     let bytes_max = match path {
         "/requests" => BODY_BYTES_MAX,
         "/requests/batch" => BATCH_BYTES_MAX,
         _ => BODY_BYTES_READ,
     };
+    let size = declared.map_or_else(|| format!("at least {read}"), |bytes| bytes.to_string());
     TOO_LARGE
-        .because(format!("nothing was done, because the body is incomplete or has more than {bytes_max} bytes"))
-        .with("bytes", BODY_BYTES_READ + 1)
+        .because(format!("nothing was done, because the body has {size} bytes and the limit is {bytes_max}"))
+        .with("bytes", declared.unwrap_or(read))
+        .with("is_bytes_exact", declared.is_some())
         .with("bytes_max", bytes_max)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_body_that_is_not_read_to_its_end_is_refused_with_its_declared_length() {
+        let request = axum::http::Request::post("/requests").body(vec![b' '; 6 * MIB].into()).expect("a request");
+        let problem = Bodies::of_callers().read(request).await.expect_err("a refusal").to_json();
+        assert_eq!(json!([problem["status"], problem["bytes"], problem["is_bytes_exact"]]), json!([413, 6 * MIB, true]));
+    }
 }

@@ -1,5 +1,6 @@
 //! Keeps the history of values equal to the branch: the commits of others, and keys that Muster has never set.
 
+mod added;
 pub mod earlier;
 mod file;
 pub mod first;
@@ -13,8 +14,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::decide::values::changed::Landed;
 use model::ids::BatchId;
+use model::message::restrictions::Restrictions;
 use model::moment::Moment;
 use model::paths::is_allowed;
+use model::request::ChangedPlace;
 use shared::StoreError;
 use shared::read::moves;
 use shared::read::partitions::Partition;
@@ -27,6 +30,7 @@ use shared::transactions::values::record_commits::{FileCommit, RecordCommits, Re
 use self::file::KnownFile;
 use self::former_heads::FormerHead;
 use super::line::Line;
+use super::lost_commits::LostCommit;
 use super::{ChangedFile, Moved, own, partitions_of};
 use crate::forge::{ForgeError, ForgeResult, ProjectRef};
 use crate::past::Contents;
@@ -67,11 +71,13 @@ pub(super) async fn record(
     }
 
     let paths: BTreeSet<&str> = files.iter().map(|file| file.path.as_str()).collect();
+    let present: BTreeSet<&str> = files.iter().filter(|file| file.blob_id.is_some()).map(|file| file.path.as_str()).collect();
     for partition in partitions {
         Box::pin(recorder.record_new_overrides(partition, &paths)).await?;
+        Box::pin(recorder.record_added_keys(partition, &present)).await?;
         recorder.record(Pass::Commits, partition, &paths).await?;
         recorder.record(Pass::Head, partition, &paths).await?;
-        recorder.record_first_values(partition, files).await?;
+        recorder.record_first_values(partition, &present).await?;
         Box::pin(recorder.record_outlines(partition, &paths)).await?;
     }
     if recorder.has_position_moved { Err(outrun(moved.project)) } else { Ok(()) }
@@ -90,6 +96,38 @@ pub(super) async fn record_before_move(
         recorder.record(Pass::CommitsBeforeMove, &partition, left).await?;
     }
     Ok(())
+}
+
+/// Records one commit after a restore. `moved` has only that commit, and `read_head` is the position.
+pub(super) async fn record_lost(
+    relay: &Relay,
+    moved: &Moved<'_>,
+    read_head: &str,
+    partitions: &[Partition],
+    paths: &BTreeSet<&str>,
+    lost: &LostCommit<'_>,
+) -> Result<(), EffectError> {
+    let mut recorder = Recorder::new(relay, moved, read_head, lost.landed_at).await?;
+    for partition in partitions {
+        Box::pin(recorder.record_new_overrides(partition, paths)).await?;
+        recorder.record(Pass::Lost(lost.own.as_ref().map(|own| &own.restrictions)), partition, paths).await?;
+    }
+    Ok(())
+}
+
+/// Adds what only the trailers know: which values are holds, and who has asked for them.
+fn add_trailers(commits: &mut [FileCommit], present: &[Landed], restrictions: &Restrictions) {
+    for FileCommit { path, author, keys, .. } in commits {
+        for key in keys {
+            let earlier =
+                present.iter().find(|row| (row.batch_id, &row.entry, row.number) == (key.earlier.0, &key.earlier.1, key.earlier.2));
+            let Some(change) = earlier.and_then(|row| restrictions.change_of(path, ChangedPlace(row.place.as_ref()))) else { continue };
+            key.is_hold = change.holds;
+            if let Some(requester) = &change.requester {
+                *author = Some(requester.to_string());
+            }
+        }
+    }
 }
 
 /// What the history has of some files on the branch of a partition.
@@ -123,6 +161,8 @@ enum Pass<'p> {
     Head,
     /// As `Head`, at a commit that was the head. It leaves out the keys that have a later row.
     FormerHead(FormerHead<'p>),
+    /// As `Commits`, for one commit beyond the position of a restored database. Muster's own commit has trailers.
+    Lost(Option<&'p Restrictions>),
 }
 
 /// Records one part of the files. It reads each text once.
@@ -149,7 +189,7 @@ impl<'r> Recorder<'r> {
     async fn record(&mut self, pass: Pass<'_>, partition: &Partition, paths: &BTreeSet<&str>) -> Result<(), EffectError> {
         let Self { relay, moved, .. } = *self;
         let paths: BTreeSet<&str> = paths.iter().copied().filter(|path| is_allowed(path, &partition.settings.allowed_prefixes)).collect();
-        let needs_list = matches!(pass, Pass::Commits | Pass::CommitsBeforeMove);
+        let needs_list = matches!(pass, Pass::Commits | Pass::CommitsBeforeMove | Pass::Lost(_));
         if paths.is_empty() || needs_list && !moved.is_complete {
             return Ok(());
         }
@@ -170,19 +210,22 @@ impl<'r> Recorder<'r> {
             let known: BTreeSet<&str> = present.iter().map(|key| key.path.as_str()).collect();
             let mut files: BTreeMap<&str, KnownFile<'_>> =
                 known.iter().map(|path| (*path, KnownFile::new(path, &places, &present, &rows, &partition.settings.secrets))).collect();
-            let commits = if needs_list { self.follow(pass, &line, &mut files).await? } else { self.compare(&line, &mut files).await? };
+            let mut commits =
+                if needs_list { self.follow(pass, &line, &mut files).await? } else { self.compare(&line, &mut files).await? };
             if commits.is_empty() {
                 return Ok(());
             }
             let may_be_outrun = !needs_list || files.values().any(|file| file.may_be_outrun);
-            if may_be_outrun && relay.forge.target_head(moved.project).await? != self.read_head {
+            if let Pass::Lost(restrictions) = pass {
+                add_trailers(&mut commits, &present, restrictions.unwrap_or(&Restrictions::default()));
+            } else if may_be_outrun && relay.forge.target_head(moved.project).await? != self.read_head {
                 break;
             }
             let project = moved.project.path.clone();
             let branch = moved.project.target_branch.clone();
             let read_head = Some(self.read_head.to_owned());
             // A change that was admitted after a former head must not take its value for a later one.
-            let seen_at = matches!(pass, Pass::FormerHead(_)).then_some(self.begun_at);
+            let seen_at = matches!(pass, Pass::FormerHead(_) | Pass::Lost(_)).then_some(self.begun_at);
             match relay.store.run(&RecordCommits { project, branch, read_head, read_rows, commits, seen_at }).await? {
                 RecordCommitsOutcome::Recorded => return Ok(()),
                 RecordCommitsOutcome::PositionMoved => {

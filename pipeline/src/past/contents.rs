@@ -61,11 +61,6 @@ impl<'c> Contents<'c> {
         self.file(commit, path).is_some()
     }
 
-    /// Whether a commit is known to lack the file.
-    pub fn was_absent(&self, path: &str) -> bool {
-        self.files.values().any(|files| matches!(files.get(path), Some(None)))
-    }
-
     pub fn text(&self, commit: &str, path: &str) -> Option<&str> {
         self.text_of(self.id(commit, path)?)
     }

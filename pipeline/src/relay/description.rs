@@ -58,7 +58,7 @@ pub(super) fn description(
         let change = members.iter().find(|(operation, _)| *operation == one.operation_id).map(|(_, change)| change);
         if one.action == Action::Change {
             let part = effective.iter().find(|(operation, _)| *operation == one.operation_id).map(|(_, part)| part);
-            let own = change.zip(part).map(|(change, part)| values.describe(change, part)).unwrap_or_default();
+            let own = change.zip(part).map(|(change, part)| values.describe(&one.operation_id, change, part)).unwrap_or_default();
             change_rows.push(change_row(number, one, &own));
             described.push(Some(own));
         } else {

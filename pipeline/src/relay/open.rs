@@ -6,6 +6,8 @@
 mod start;
 mod stop;
 
+use std::collections::BTreeSet;
+
 use model::decide::claim::render::{Rendered, RenderedFile};
 use model::decide::claim::words::words;
 use model::ids::ClaimToken;
@@ -17,6 +19,7 @@ use super::description::{Values, description};
 use super::{CommitText, Effected, Performed, Relay, project_of};
 use crate::forge::trailer::TRAILER;
 use crate::forge::{CommitAnswer, CommitPlan, FileAction, MergeRequestPlan};
+use crate::inherited_values::published_values;
 use crate::service_layouts::ServiceLayouts;
 use start::Start;
 use stop::Stop;
@@ -60,7 +63,12 @@ impl Relay {
         self.check_still_runs(batch).await?;
 
         let layouts = ServiceLayouts::read(&self.store).await?;
-        let values = Values::new(&batch.layout, &base, &secrets, layouts.of(batch.partition.as_str()));
+        let services = layouts.of(batch.partition.as_str());
+        // Only a layout says which files an environment inherits.
+        let layered = members.iter().filter(|(_, change)| services.is_some() && change.sets_values());
+        let layered: BTreeSet<&str> = layered.map(|(operation, _)| operation.as_str()).collect();
+        let asked = Box::pin(published_values(&self.store, &layered)).await?;
+        let values = Values::new(&batch.layout, &base, &secrets, services, &asked);
         let description =
             description(batch, &requested, &members, &effective, values, &changes, self.forge.features().description_bytes_max);
         // A template also decides the title, because a project can check it.

@@ -15,6 +15,7 @@ use shared::transactions::deliveries::Delivery;
 
 use super::approvals::Approvals;
 use super::{Performed, mentions, receivers};
+use crate::inherited_values::published_values;
 use crate::outbound::{Outbound, Pass};
 
 /// States for which an event gives the reason.
@@ -40,7 +41,7 @@ pub(super) async fn publish(
     let of_expiry: Vec<OperationId> = of_expiry.map(|(id, _)| id.clone()).collect();
     let expired = expired_grants(store, of_expiry).await?;
     let approvals = Approvals::read(store, &events).await?;
-    let values = crate::service_layouts::asked_values(store, &events.iter().filter_map(change_of).collect()).await?;
+    let values = Box::pin(published_values(store, &events.iter().filter_map(change_of).collect())).await?;
     let mentions = mentions::read(store, &events, &approvals).await?;
     let repositories = events::repositories(store).await?;
     let has_several = repositories.values().map(|name| name.to_lowercase()).collect::<BTreeSet<_>>().len() > 1;

@@ -26,10 +26,11 @@ use crate::read::secrets::AllPatterns;
 use crate::sql::sql;
 use crate::store::Store;
 pub use asked::{Asked, AskedValue, LISTED_MAX, of_requests};
+pub(crate) use ended::AskedKey;
 
 /// `muster history` and a rollback read this many changes of a file.
 pub const HISTORY_MAX: u32 = 1_000;
-/// The list of the commits by hand has this many changed keys.
+/// One read of the commits by hand has this many changed keys.
 const BY_HAND_MAX: u32 = 5_000;
 /// Rows that [`keys_after`] reads. A key has about two.
 const SECTION_ROWS: usize = 12_000;
@@ -115,12 +116,14 @@ const READ_OF_REQUEST: &str = select_landed!(
     " AND own.operation_id = ? ORDER BY changed.number"
 );
 
-/// Only the first value of a file that a commit has added has an author.
+/// A first value has an author only if its commit has added the key.
 const READ_BY_HAND: &str = select_landed!(
     "values.read_by_hand",
     "value_change changed FORCE INDEX (idx_value_seen)",
-    " AND changed.seen_at >= CAST(? AS DATETIME(6)) AND (NOT (changed.old_value <=> changed.new_value) OR changed.author IS NOT NULL) \
-    ORDER BY changed.seen_at DESC LIMIT ?"
+    " AND changed.seen_at >= CAST(? AS DATETIME(6)) AND changed.seen_at <= CAST(? AS DATETIME(6)) \
+        AND (changed.seen_at < CAST(? AS DATETIME(6)) OR (changed.batch_id, changed.operation_id, changed.number) < (?, ?, ?)) \
+        AND (NOT (changed.old_value <=> changed.new_value) OR changed.author IS NOT NULL) \
+    ORDER BY changed.seen_at DESC, changed.batch_id DESC, changed.operation_id DESC, changed.number DESC LIMIT ?"
 );
 
 pub(crate) const READ_BRANCHES: &str =
@@ -240,7 +243,21 @@ pub async fn of_merged(store: &Store, operation: &OperationId) -> Result<Vec<Lan
     landed(store, READ_OF_REQUEST, (operation,)).await
 }
 
-/// What the commits of others have changed since this time, the newest first.
-pub async fn by_hand(store: &Store, since: Moment) -> Result<Vec<Landed>, StoreError> {
-    landed(store, READ_BY_HAND, (since, BY_HAND_MAX)).await
+/// A row in the order of the commits by hand.
+#[derive(Debug, Clone)]
+pub struct SeenRow {
+    pub at: Moment,
+    pub id: current::RowId,
+}
+
+/// What the commits of others have changed since a time and before a row, the newest first. Also returns the last row if older ones
+/// may follow.
+pub async fn by_hand(store: &Store, since: Moment, before: Option<&SeenRow>) -> Result<(Vec<Landed>, Option<SeenRow>), StoreError> {
+    let at = before.map_or_else(|| "9999-12-31".to_owned(), |row| row.at.to_sql());
+    let (batch, entry, number) = before.map_or((BatchId(0), String::new(), 0), |row| row.id.clone());
+    let rows = landed(store, READ_BY_HAND, (since, &at, &at, batch, entry, number, BY_HAND_MAX)).await?;
+
+    let last =
+        rows.get(BY_HAND_MAX as usize - 1).map(|row| SeenRow { at: row.merged_at, id: (row.batch_id, row.entry.clone(), row.number) });
+    Ok((rows, last))
 }

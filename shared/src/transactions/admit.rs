@@ -30,6 +30,7 @@ mod write;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
+use api::accesses::ReturningAccess;
 use model::ids::{OperationId, PartitionKey, Principal, ProposalId, RequestKey};
 use model::input_error::MistakeCode;
 use model::request::Request;
@@ -115,12 +116,23 @@ pub struct Admission {
     /// The partition for which this admission asked for a round, or in which a round must note the head for a change. The caller of the transaction starts the round.
     #[serde(skip)]
     pub asks_round: Option<PartitionKey>,
+    /// What would return after a temporary grant. Only the first answer has it, and its sender may lack the right to read it.
+    #[serde(skip)]
+    pub afterwards: Box<[ReturningAccess]>,
 }
 
 impl Admission {
     /// An admission that has created no target, and asks for no round.
     pub fn new(operation: OperationId, status: OperationStatus, created_at: String) -> Self {
-        Self { operation, status, created_at, target_is_new: false, withdraw_requested: false, asks_round: None }
+        Self {
+            operation,
+            status,
+            created_at,
+            target_is_new: false,
+            withdraw_requested: false,
+            asks_round: None,
+            afterwards: Box::default(),
+        }
     }
 }
 
@@ -130,15 +142,18 @@ pub struct Proposed {
     pub proposal: ProposalId,
     /// An earlier request with the same key has opened it.
     pub is_duplicate: bool,
-    pub rule: String,
+    pub rule: Box<str>,
     /// The persons who may decide.
     pub approvers: Box<[String]>,
     pub needed: u8,
     /// RFC 3339, UTC, microseconds.
-    pub deadline: String,
+    pub deadline: Box<str>,
     /// The partition in which a round must note the head for a change. The caller of the transaction starts the round.
     #[serde(skip)]
     pub asks_round: Option<PartitionKey>,
+    /// As [`Admission::afterwards`].
+    #[serde(skip)]
+    pub afterwards: Box<[ReturningAccess]>,
 }
 
 outcomes! {
@@ -221,6 +236,11 @@ outcomes! {
 }
 
 impl AdmitOutcome {
+    /// A refusal of the caller, about which no client must know more than its reason.
+    fn not_allowed(reason: String) -> Self {
+        Self::NotAllowed { reason, code: None }
+    }
+
     /// Whether the database contains this idempotency key, or this transaction writes it.
     pub fn is_recorded(&self) -> bool {
         let is_of_proposal =

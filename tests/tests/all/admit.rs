@@ -33,7 +33,8 @@ async fn an_admission_writes_all_rows_of_a_grant() {
             created_at,
             target_is_new: true,
             withdraw_requested: false,
-            asks_round: None
+            asks_round: None,
+            afterwards: Box::default()
         })
     );
     let id = transaction.operation.as_str();

@@ -301,12 +301,12 @@ impl Inheritance {
 
     /// Whether the commit of a first value has added its key. Muster also records first values of old keys, as `adopt` does.
     fn has_added_key(&self, change: &Landed) -> bool {
-        // Only a first value of a new file has an author.
-        let has_added_file = change.by().is_some();
+        // Only a first value of a new key has an author.
+        let is_of_new_key = change.by().is_some();
         // Muster would have found a digest together with its tag.
         let is_older_partner =
             |other: &Landed| are_partners(other, change) && other.merged_at < change.merged_at && other.merge_sha != change.merge_sha;
-        change.is_first_value() && (has_added_file || self.history.iter().any(is_older_partner))
+        change.is_first_value() && (is_of_new_key || self.history.iter().any(is_older_partner))
     }
 }
 

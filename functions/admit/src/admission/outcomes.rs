@@ -74,10 +74,10 @@ fn in_words(outcome: AdmitOutcome, action: Action, notice: Option<&str>) -> Resu
                 proposal_id: proposal.to_string(),
                 status: ProposalStatus::Open.into(),
                 duplicate: is_duplicate,
-                rule,
+                rule: rule.into(),
                 approvers: approvers.into_vec(),
                 needed,
-                deadline,
+                deadline: deadline.into(),
                 warnings: Vec::new(),
             };
             of_proposal(StatusCode::ACCEPTED, &proposal, Admitted::Proposal(opened))

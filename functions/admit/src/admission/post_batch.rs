@@ -5,6 +5,7 @@ use std::time::Instant;
 
 use adapters::Request;
 use adapters::problem::Problem;
+use api::accesses::ReturningAccess;
 use api::admissions::{ItemResult, ItemResults, NewRequests};
 use api::problems::Conflict;
 use model::input_error::InputError;
@@ -17,7 +18,7 @@ use shared::transactions::admit::{Member, MemberAnswer, Terms, Topic, admit_or_r
 use crate::AdmitState;
 use crate::admission::bounded::bounded;
 use crate::admission::outcomes::{Accepted, answer_for};
-use crate::admission::{offboarded, post_request, read_files, unknown_names, unseen_entry};
+use crate::admission::{offboarded, post_request, read_files, returning, unknown_names, unseen_entry};
 use crate::caller::Caller;
 use crate::caller::redact;
 use crate::web::answer::{self, Answered};
@@ -45,6 +46,7 @@ pub(crate) async fn admit(state: &AdmitState, caller: &Caller, request: &Request
     let text = text_of(&body).map_err(|why| problems::invalid(vec![InputError::general(why)]))?;
     let NewRequests { requests: items, dry_run } = read(&text)?;
     let mut results: Vec<Value> = Vec::with_capacity(items.len());
+    let mut afterwards = None;
     while results.len() < items.len() {
         let start = results.len();
         let part: Vec<usize> = (start..start + part_of(&items[start..])).collect();
@@ -57,13 +59,14 @@ pub(crate) async fn admit(state: &AdmitState, caller: &Caller, request: &Request
         }
 
         let sent: Vec<&RawValue> = positions.iter().map(|at| items[*at]).collect();
-        let answers = admit_part(state, caller, until, &sent, api_request.as_deref(), dry_run).await;
+        let (answers, of_only_item) = admit_part(state, caller, until, &sent, api_request.as_deref(), dry_run).await;
+        afterwards = of_only_item.filter(|_| items.len() == 1);
         results.resize(start + part.len(), Value::Null);
         for (at, answer) in positions.into_iter().zip(answers) {
             results[at] = json!(result(answer, key_in(items[at])));
         }
     }
-    answer::ok(&ItemResults { results: bounded(results) })
+    answer::ok(&ItemResults { results: bounded(results), afterwards })
 }
 
 /// The key of any other result is stored already.
@@ -81,7 +84,7 @@ fn part_of(items: &[&RawValue]) -> usize {
     fitting.count().max(1)
 }
 
-/// The answer to each item, in their order.
+/// The answer to each item, in their order. A dry run of one item also gives what would return after it.
 async fn admit_part(
     state: &AdmitState,
     caller: &Caller,
@@ -89,7 +92,7 @@ async fn admit_part(
     items: &[&RawValue],
     api_request: Option<&str>,
     dry_run: bool,
-) -> Vec<Option<ItemAnswer>> {
+) -> (Vec<Option<ItemAnswer>>, Option<Vec<ReturningAccess>>) {
     let mut answers: Vec<Option<ItemAnswer>> = Vec::with_capacity(items.len());
     let mut members: Vec<(usize, Member)> = Vec::new();
     for (at, item) in items.iter().enumerate() {
@@ -116,6 +119,14 @@ async fn admit_part(
             state.start_round(outcome).await;
         }
     }
+    let mut afterwards = None;
+    if let (true, [member], [Ok(Ok(outcome))]) = (dry_run, &members[..], &outcomes[..]) {
+        match Box::pin(returning::after(state, caller, &member.request, outcome)).await {
+            Ok(states) => afterwards = states,
+            Err(problem) => outcomes[0] = Err(problem),
+        }
+    }
+
     let mut decided = Vec::with_capacity(members.len());
     for (member, outcome) in members.iter().zip(outcomes) {
         decided.push(match outcome {
@@ -138,7 +149,7 @@ async fn admit_part(
     for (at, answer) in positions.into_iter().zip(decided) {
         answers[at] = Some(answer);
     }
-    answers
+    (answers, afterwards)
 }
 
 /// Reads the branch for the requests whose refusals it may change, and admits them again.
@@ -246,7 +257,7 @@ fn read(text: &str) -> Result<NewRequests<&RawValue>, Problem> {
 fn member(caller: &Caller, item: &RawValue) -> Result<Member, Problem> {
     let text = item.get().as_bytes();
     if text.len() > BODY_BYTES_MAX {
-        return Err(problems::too_large(text.len(), BODY_BYTES_MAX));
+        return Err(problems::too_large(Some(text.len()), BODY_BYTES_MAX));
     }
     let (key, request) = request::Request::parse_item(text).map_err(problems::invalid)?;
     Ok(caller.member(key, request))

@@ -68,9 +68,12 @@ pub(crate) fn status(sight: &Sight<'_>, mut status: StatusView) -> StatusView {
 
 /// A path can contain the name of a person or a target, and an error can contain a path.
 pub(crate) fn behind(sight: &Sight<'_>, mut all: Vec<Behind>) -> Vec<Behind> {
-    for behind in all.iter_mut().filter(|behind| !sight.reads_all_of(&behind.partition)) {
-        behind.files.clear();
-        behind.error = None;
+    for behind in &mut all {
+        if !sight.reads_all_of(&behind.partition) {
+            behind.files.clear();
+            behind.error = None;
+        }
+        behind.warning = behind.to_string();
     }
     all
 }

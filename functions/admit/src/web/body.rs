@@ -21,7 +21,7 @@ const GZIP: [u8; 2] = [0x1f, 0x8b];
 pub fn unpacked(request: &Request, bytes_max: usize) -> Result<Cow<'_, [u8]>, Problem> {
     let packed = request.body().as_slice();
     if packed.len() > bytes_max {
-        return Err(problems::too_large(packed.len(), bytes_max));
+        return Err(problems::too_large(Some(packed.len()), bytes_max));
     }
     let named = request.headers().get(CONTENT_ENCODING).and_then(|value| value.to_str().ok()).unwrap_or_default().trim().to_lowercase();
     // Reads one byte more than allowed, to detect a body that is too large: a small body can decompress to any size.
@@ -40,7 +40,7 @@ pub fn unpacked(request: &Request, bytes_max: usize) -> Result<Cow<'_, [u8]>, Pr
         }
     };
     match read {
-        Ok(_) if body.len() > bytes_max => Err(problems::too_large(body.len(), bytes_max)),
+        Ok(_) if body.len() > bytes_max => Err(problems::too_large(None, bytes_max)),
         Ok(_) => Ok(Cow::Owned(body)),
         Err(why) => Err(problems::invalid(vec![InputError::general(format!(
             "the compressed body cannot be read: {why}; send it again, or without compression"

@@ -124,10 +124,16 @@ pub(crate) fn method_not_allowed(method: &Method, path: &str, allow: &str) -> Pr
     METHOD_NOT_ALLOWED.because(format!("{path} does not support {method}; use {allow}")).with("allow", allow)
 }
 
-pub(crate) fn too_large(bytes: usize, bytes_max: usize) -> Problem {
+/// `bytes` is `None` for a compressed body, because Muster decompresses only one byte more than the limit.
+pub(crate) fn too_large(bytes: Option<usize>, bytes_max: usize) -> Problem {
     let parts = if bytes_max == BATCH_BYTES_MAX { "calls" } else { "requests" };
-    let why = format!("nothing was done, because the body has {bytes} bytes and the limit is {bytes_max}; split it into several {parts}");
-    TOO_LARGE.because(why).with("bytes", bytes).with("bytes_max", bytes_max)
+    let size = bytes.map_or_else(|| format!("more than {bytes_max} bytes without its compression"), |bytes| format!("{bytes} bytes"));
+    let why = format!("nothing was done, because the body has {size} and the limit is {bytes_max}; split it into several {parts}");
+    TOO_LARGE
+        .because(why)
+        .with("bytes", bytes.unwrap_or(bytes_max + 1))
+        .with("is_bytes_exact", bytes.is_some())
+        .with("bytes_max", bytes_max)
 }
 
 /// Another transaction changed the state first. The same request will probably succeed at once.

@@ -1,5 +1,6 @@
-"""Steps of page_steps.py, on a bad day: commits by hand, a broken CI, and a temporary role that takes longer."""
+"""Steps of a bad day, which only the long journey has: commits by hand, a broken CI, and a temporary role that takes longer."""
 
+import datetime
 import json
 import re
 from collections.abc import Callable
@@ -22,6 +23,20 @@ ENTRY = "access/lab/cy%40example.com.json"
 
 def versions(**tags: str) -> str:
     return "".join(f"{service}:\n  image:\n    tag: {tags.get(service, '1.0.0')}\n" for service in SERVICES)
+
+
+def let_time_pass(team: TeamOnServe, target: str, hours: int) -> None:
+    """Moves all ends of the target's accesses. Those of the earlier states are in the contents. The sweep acts on the last update."""
+
+    def earlier(end: re.Match[str]) -> str:
+        return f"{datetime.datetime.fromisoformat(end[0]) - datetime.timedelta(hours=hours):%Y-%m-%dT%H:%M:%S}"
+
+    contents = f"{DATABASE}.operation_content JOIN {DATABASE}.operation USING (operation_id)"
+    for operation, content in team.database.rows(f"SELECT operation_id, content FROM {contents} WHERE target_key = %s", target):
+        moved = re.sub(r'(?<="expires_at":")2[-0-9T:]+', earlier, content)
+        team.database.rows(f"UPDATE {DATABASE}.operation_content SET content = %s WHERE operation_id = %s", moved, operation)
+    for table in ("operation", "binding"):
+        team.database.rows(f"UPDATE {DATABASE}.{table} SET expires_at = expires_at - INTERVAL {hours} HOUR WHERE target_key = %s", target)
 
 
 def value(person: Person, service: str, tag: str) -> Locator:
@@ -84,7 +99,7 @@ def the_notice_of_an_outage_ends_with_the_repair(team: TeamOnServe) -> None:
 
 
 @step
-def a_temporary_role_is_extended_and_names_the_permanent_one(team: TeamOnServe) -> None:
+def a_temporary_role_is_extended_and_the_permanent_one_returns(team: TeamOnServe) -> None:
     cy, bob = team.person("cy"), team.person("bob")
     lab = cy.rows.filter(has_text=re.compile("^lab"))
 
@@ -110,3 +125,9 @@ def a_temporary_role_is_extended_and_names_the_permanent_one(team: TeamOnServe) 
     read_until(cy.page, lab.filter(has_text=re.compile("admin · ends in 2 hours.*, then writer")))
     look(cy.page, "extended role")
     same(json.loads(team.repository.text(ENTRY))["attributes"], {"role": "admin"})
+
+    let_time_pass(team, "lab", hours=2)
+    eventually("the end of the role", lambda: json.loads(team.repository.text(ENTRY))["attributes"] != {"role": "admin"})
+    same(json.loads(team.repository.text(ENTRY))["attributes"], {"role": "writer"})
+    read_until(cy.page, lab.filter(has_text="writer · no end"))
+    look(cy.page, "permanent role after the extended one")

@@ -9,7 +9,6 @@ from playwright.sync_api import expect
 
 from browser.chromium import look
 from journey.shell import eventually
-from journey.team import incident_steps
 from journey.team.on_serve import DATABASE, TeamOnServe
 from journey.team.review import the_owner_reviews_a_target
 
@@ -240,7 +239,6 @@ def an_emergency_needs_no_approval(team: TeamOnServe) -> None:
 
 
 step(the_owner_reviews_a_target)
-ALL.extend(incident_steps.ALL)
 
 
 @step

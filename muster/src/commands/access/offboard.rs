@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use api::ops::obstacles::{Obstacles, Unlisted};
-use api::ops::persons::{Entry, Lockout, OffboardAnswer, Offboarded, Revoke};
+use api::ops::persons::{Entry, Lockout, OffboardAnswer, Offboarded, Revoke, in_partition};
 use api::ops::{Outcome, orders};
 use clap::Args;
 use serde::Deserialize;
@@ -243,18 +243,18 @@ fn show(answer: &OffboardAnswer, subject: &str, screen: &Screen) {
     if !found.requests.is_empty() {
         screen.table(&["PARTITION", "TARGET", "REQUEST"], found.requests.iter().map(row));
     }
-    let entry = |one: &Entry| without_default(&format!("partition {}: {} (target {})", one.partition, one.path, one.target_key));
+    let entry = |one: &Entry| in_partition(&one.partition, format!("{} (target {})", one.path, one.target_key));
     section(&format!("{subject} has entries in these files:"), found.entries.iter().map(entry), screen);
     mentions::show_probable(found, subject, screen);
     mentions::show(found, subject, screen);
     mentions::show_similar(found, subject, screen);
-    section("Muster cannot read these files, and they may give access:", found.unreadable.iter().map(|one| without_default(one)), screen);
+    section("Muster cannot read these files, and they may give access:", found.unreadable.iter().cloned(), screen);
     if !found.unreadable.is_empty() {
         screen.say("Repair each file of a place. Check the others yourself, and list them under `no_access` in the places.");
     }
     unapplied::show(&found.not_applied, screen);
     let failed = if answer.outcome == Outcome::DryRun { "These steps would fail:" } else { "These steps have failed:" };
-    section(failed, found.refused.iter().map(|one| without_default(one)), screen);
+    section(failed, found.refused.iter().cloned(), screen);
     if let Some(Lockout { is_new, sub }) = &found.lockout {
         let is = if answer.outcome == Outcome::DryRun && *is_new { "would be" } else { "is" };
         let how = sub.as_ref().map_or_else(String::new, |sub| format!(", with the account {sub}"));
@@ -276,9 +276,4 @@ fn section(heading: &str, lines: impl Iterator<Item = String>, screen: &Screen) 
     if !lines.is_empty() {
         screen.say(&format!("{heading}\n  {}", lines.join("\n  ")));
     }
-}
-
-/// Most installations have only the partition `default`.
-fn without_default(sentence: &str) -> String {
-    sentence.strip_prefix("partition default: ").unwrap_or(sentence).to_owned()
 }

@@ -9,7 +9,7 @@ const OWN: &str = "envs/prod/cart/values.yaml";
 const SHARED: &str = "envs/base/cart/values.yaml";
 
 impl Shop {
-    async fn read_as(&self, person: &str, path: &str) -> Value {
+    pub(super) async fn read_as(&self, person: &str, path: &str) -> Value {
         let token = self.issuer.sign(&json!({ "sub": person, "email": format!("{person}@x.org") }));
         let answer = reqwest::Client::new().get(format!("{}/{path}", self.server.url)).bearer_auth(token).send().await.expect("an answer");
         answer.json().await.expect("JSON")
@@ -35,6 +35,8 @@ async fn a_first_override_shows_the_version_that_ran_and_waits_in_its_cell() {
     assert_eq!(shop.titles("olga", "").await, ["v1 → v2"]);
     shop.expect("olga", "resume -m done", 0, "").await;
     shop.expect("olga", &format!("watch {request}"), 0, "").await;
+    let opened = shop.journey.forge.merge_requests().pop().expect("a merge request");
+    assert!(opened.title.ends_with("v1 → v2") && opened.description.contains("`cart · prod` · `v1 → v2`"), "{}", opened.description);
 
     shop.expect("olga", &format!("set {SHARED} image.tag=v9 --wait"), 0, "").await;
     shop.expect("olga", &format!("show {request}"), 0, "image.tag v1 (inherited) → v2").await;

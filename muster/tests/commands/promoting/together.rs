@@ -36,14 +36,20 @@ async fn one_command_each_approves_undoes_and_releases_eleven_services() {
     let versions = || names.map(|name| shop.text(&format!("prod/{name}")));
     let whole_id = shop.promotion("ann", "--all").await;
     let id = &whole_id[whole_id.len() - 8..];
+    let bob = shop.read_as("bob", "me").await;
+    assert_eq!((bob["waiting_for_me"].as_u64(), bob["decisions_for_me"].as_u64()), (Some(11), Some(1)));
 
     shop.expect("bob", &format!("approve {id} --yes"), 0, "envs/prod/k/values.yaml imageTag v1 → v2").await;
     shop.expect("ann", &format!("watch {id}"), 0, "MERGED").await;
     assert_eq!((versions(), shop.journey.forge.merge_requests().len()), (["imageTag: v2"; 11].map(str::to_owned), 1));
 
     // On-call has neither sent nor approved the promotion.
-    shop.expect("cy", &format!("rollback {id} --yes --wait -m bad"), 0, "muster release").await;
+    assert!(!shop.expect("ann", &format!("show {id}"), 0, "is MERGED").await.out.contains("rolled back"));
+    let first = shop.expect("cy", &format!("rollback {id} --yes --wait -m bad"), 0, "muster release").await;
+    assert!(first.out.contains("\nk:\n") && first.out.contains("Rolled back 11 services"), "{first:?}");
     assert_eq!(versions(), ["imageTag: v1"; 11]);
+    shop.expect("cy", &format!("rollback {id} --yes --wait -m bad"), 0, "Nothing was sent, because the rollback is done").await;
+    shop.expect("ann", &format!("show {id}"), 0, "is MERGED, and was rolled back by cy@x.org").await;
     shop.expect("olga", &format!("set {} imageTag=v3", path("prod/k")), 8, "").await;
 
     shop.expect("cy", &format!("release {id}"), 0, "Released").await;
@@ -80,6 +86,11 @@ async fn an_old_promotion_releases_no_hold_of_a_later_one() {
 
     shop.expect("olga", &format!("release {old}"), 4, "no hold follows this promotion").await;
     shop.expect("olga", &format!("release {new}"), 0, "Released").await;
+
+    // A later value has replaced the rollback, so the command must not say that it is done.
+    shop.expect("olga", &format!("set {} imageTag=v4 --wait", path("prod/cart")), 0, "").await;
+    shop.expect("olga", &format!("rollback {new} --yes"), 4, "has changed").await;
+    assert!(!shop.expect("olga", &format!("show {old}"), 0, "is MERGED").await.out.contains("rolled back"));
 }
 
 #[tokio::test]

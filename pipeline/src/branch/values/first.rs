@@ -24,7 +24,7 @@ use shared::transactions::values::record_found::{FoundCommit, RecordFound};
 use super::{ATTEMPTS, Pass, Recorder, Stored, known_files, layout, outrun};
 use crate::branch::next::PART_FILES;
 use crate::branch::stored::target_of;
-use crate::branch::{ChangedFile, Moved, partitions_of, position};
+use crate::branch::{Moved, partitions_of, position};
 use crate::forge::{At, Depth, Kind, ProjectRef};
 use crate::past::Contents;
 use crate::relay::{EffectError, Relay};
@@ -70,7 +70,7 @@ impl Inventory {
                 self.values += recorder.first_values(partition, &paths).await?.map_or(0, |found| count(&found));
             } else {
                 recorder.record(Pass::Head, partition, &paths).await?;
-                self.values += recorder.store_first_values(partition, &paths, &[]).await?;
+                self.values += recorder.record_first_values(partition, &paths).await?;
                 // The guards have refused this part.
                 if position(&relay.store, project).await?.head_sha.as_ref() != Some(&head) {
                     return Ok(());
@@ -122,24 +122,10 @@ fn count(found: &RecordFound) -> usize {
 }
 
 impl Recorder<'_> {
-    pub(super) async fn record_first_values(&mut self, partition: &Partition, files: &[ChangedFile]) -> Result<(), EffectError> {
-        let paths = files.iter().filter(|file| file.blob_id.is_some()).map(|file| file.path.as_str()).collect();
-        self.store_first_values(partition, &paths, files).await.map(drop)
-    }
-
-    /// Returns their number. A file that one of the `changed` commits has added gets its author.
-    async fn store_first_values(
-        &mut self,
-        partition: &Partition,
-        paths: &BTreeSet<&str>,
-        changed: &[ChangedFile],
-    ) -> Result<usize, EffectError> {
+    /// Returns their number.
+    pub(super) async fn record_first_values(&mut self, partition: &Partition, paths: &BTreeSet<&str>) -> Result<usize, EffectError> {
         for _ in 0..ATTEMPTS {
-            let Some(mut found) = self.first_values(partition, paths).await? else { return Ok(0) };
-            for commit in &mut found.commits {
-                let file = changed.iter().find(|file| file.path == commit.path);
-                commit.author = file.filter(|file| self.contents.was_absent(&file.path)).and_then(|file| file.author.clone());
-            }
+            let Some(found) = self.first_values(partition, paths).await? else { return Ok(0) };
             match self.relay.store.run(&found).await? {
                 RecordCommitsOutcome::Recorded => return Ok(count(&found)),
                 RecordCommitsOutcome::PositionMoved => {

@@ -12,13 +12,14 @@ use model::decide::values::NO_VALUE;
 use model::decide::values::changed::ChangedValue;
 use model::decide::values::secrets::SecretFiles;
 use model::files::BaseFiles;
-use model::ids::{SubjectId, TargetKey};
+use model::ids::{OperationId, SubjectId, TargetKey};
 use model::moment::Moment;
 use model::request::ChangedPlace;
 use model::request::{Change, FileEdit, GrantChange, Request};
 use model::secrets::{access_words, shown, shown_edit};
 use serde_json::Value;
 use shared::read::settle::requesters::Requested;
+use shared::read::values::Asked;
 
 use super::code;
 
@@ -52,18 +53,26 @@ pub(in crate::relay) struct Values<'b> {
     base: &'b BaseFiles,
     secrets: &'b SecretFiles,
     services: Option<&'b ServiceLayout>,
+    /// The recorded values of each change, which say what its environments inherit.
+    asked: &'b BTreeMap<String, Asked>,
     read_bytes: usize,
     kept: HashMap<(String, Option<Format>), Parsed>,
     kept_bytes: usize,
 }
 
 impl<'b> Values<'b> {
-    pub fn new(layout: &'b AccessLayout, base: &'b BaseFiles, secrets: &'b SecretFiles, services: Option<&'b ServiceLayout>) -> Self {
-        Self { layout, base, secrets, services, read_bytes: 0, kept: HashMap::new(), kept_bytes: 0 }
+    pub fn new(
+        layout: &'b AccessLayout,
+        base: &'b BaseFiles,
+        secrets: &'b SecretFiles,
+        services: Option<&'b ServiceLayout>,
+        asked: &'b BTreeMap<String, Asked>,
+    ) -> Self {
+        Self { layout, base, secrets, services, asked, read_bytes: 0, kept: HashMap::new(), kept_bytes: 0 }
     }
 
     /// `effective`: the part of the change that changes a file.
-    pub(super) fn describe(&mut self, change: &Change, effective: &Change) -> Described {
+    pub(super) fn describe(&mut self, operation: &OperationId, change: &Change, effective: &Change) -> Described {
         let mut described = Described::default();
         for file in change.files().iter().take(NAMED_MAX) {
             let done = match (&file.content, self.base.contains_key(&file.path)) {
@@ -77,6 +86,14 @@ impl<'b> Values<'b> {
 
         for file in change.edits().iter().take(NAMED_MAX - described.other_lines.len()) {
             self.add_edit(file, !effective.edits().contains(file), &mut described);
+        }
+
+        let recorded = self.asked.get(operation.as_str()).map(|asked| asked.values.as_slice()).unwrap_or_default();
+        for value in &mut described.values {
+            if let Some(same) = recorded.iter().find(|one| one.wide.path == value.path && one.wide.key == value.key) {
+                value.old_inherited.clone_from(&same.wide.old_inherited);
+                value.new_inherited.clone_from(&same.wide.new_inherited);
+            }
         }
 
         let more = (change.files().len() + change.edits().len()).saturating_sub(NAMED_MAX);

@@ -60,7 +60,11 @@ const LIST_TO_DECIDE: &str = sql!(
     " AND proposal.proposal_id < ? ORDER BY proposal.proposal_id DESC LIMIT ?"
 );
 
-const COUNT_TO_DECIDE: &str = sql!("/* proposal_list.count_to_decide */ SELECT COUNT(DISTINCT proposal.proposal_id)", to_decide!());
+const COUNT_TO_DECIDE: &str = sql!(
+    "/* proposal_list.count_to_decide */ SELECT COUNT(DISTINCT proposal.proposal_id), COUNT(DISTINCT COALESCE( \
+        (SELECT part.promotion_id FROM promotion_part part FORCE INDEX (PRIMARY) WHERE part.id = proposal.proposal_id), proposal.proposal_id))",
+    to_decide!()
+);
 
 const SCAN_ALL: &str = "/* proposal_list.scan_all */ \
     SELECT proposal_id, partition_key, rule_name, principal, subject_id, target_key FROM proposal FORCE INDEX (PRIMARY) \
@@ -113,10 +117,11 @@ pub async fn to_decide(store: &Store, caller: &Identity, page: &Page<ProposalId>
     Ok(Listed::cut(rows, page.limit, ProposalId::to_string))
 }
 
-pub async fn count_to_decide(store: &Store, caller: &Identity) -> Result<u64, StoreError> {
+/// The number of the proposals, and that of the decisions: one decision covers the proposals of a promotion.
+pub async fn count_to_decide(store: &Store, caller: &Identity) -> Result<(u64, u64), StoreError> {
     let principal = &caller.principal;
     let parameters = (owner_keys(caller), ProposalStatus::Open, principal, principal, principal);
-    Ok(store.first::<(u64,)>(COUNT_TO_DECIDE, parameters).await?.map_or(0, |(count,)| count))
+    Ok(store.first::<(u64, u64)>(COUNT_TO_DECIDE, parameters).await?.unwrap_or_default())
 }
 
 /// The wanted ones among the next [`SCAN_MAX`] proposals. Rules name targets by patterns, so no index finds the proposals of an owner.

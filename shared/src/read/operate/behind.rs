@@ -83,6 +83,7 @@ fn of_partition(partition: &Partition, rows: &[LateWork], counted: Counted) -> O
 
     let oldest = own_rows.first()?;
     Some(Behind {
+        warning: String::new(),
         partition: partition.key.to_string(),
         since: oldest.found_at.to_rfc3339(),
         age_s: oldest.age_s,

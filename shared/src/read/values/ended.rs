@@ -8,29 +8,79 @@ use model::decide::values::{self, Kept};
 use model::proposal::Content;
 use model::request::{Change, ChangedPlace, place_of};
 use model::rows::FromRow;
-use model::secrets::Patterns;
+use model::secrets::{Audience, Patterns, stored};
 use model::state::Action;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::{Asked, AskedValue};
+use super::{Asked, AskedValue, LISTED_MAX};
 use crate::error::StoreError;
 use crate::read::secrets::AllPatterns;
 use crate::read::view::from_optional_json;
 use crate::sql::sql;
 use crate::store::Store;
 
-/// A search reads the contents of thousands of requests, so it leaves out the few large ones.
+/// A search reads the contents of thousands of requests. So one read has only the small ones, or a few of the others.
+const SMALL_BYTES_MAX: u32 = 16 * 1024;
+const LARGE_CONTENTS_MAX: usize = 16;
+
+/// Only edits have values, so a large content with only whole files is never read.
 const READ_CONTENTS: &str = sql!(
     "/* values.read_ended_contents */ SELECT listed.operation_id, COALESCE(request.partition_key, proposal.partition_key) AS partition_key, \
-        CASE WHEN LENGTH(content.content) <= 16384 THEN content.content END AS of_request, \
-        CASE WHEN LENGTH(proposal.content) <= 32768 THEN proposal.content END AS of_proposal \
+        CASE WHEN LENGTH(content.content) <= ? THEN content.content END AS of_request, \
+        CASE WHEN LENGTH(proposal.content) <= ? THEN proposal.content END AS of_proposal, \
+        COALESCE(LOCATE('\"edits\":', COALESCE(content.content, proposal.content)), 0) > 0 AS has_edits, purged.asked AS purged \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS listed \
     LEFT JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = listed.operation_id AND request.action = {Action::Change} \
         AND request.status <> {OperationStatus::Merged} \
     LEFT JOIN operation_content content FORCE INDEX (PRIMARY) ON content.operation_id = request.operation_id \
+    LEFT JOIN asked_value purged FORCE INDEX (PRIMARY) ON purged.operation_id = request.operation_id \
     LEFT JOIN proposal FORCE INDEX (PRIMARY) ON proposal.proposal_id = listed.operation_id AND proposal.action = {Action::Change} \
     WHERE request.operation_id IS NOT NULL OR proposal.proposal_id IS NOT NULL"
 );
+
+/// What a change asks for one key, as its mark had it.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct AskedKey {
+    path: String,
+    /// `None`: the whole file.
+    place: Option<Edit>,
+    new: Kept,
+}
+
+impl AskedKey {
+    pub(crate) fn all_of(change: &Change, patterns: &Patterns) -> Vec<Self> {
+        let mut all: Vec<Self> =
+            change.files().iter().map(|file| Self { path: file.path.clone(), place: None, new: Kept::Unknown }).collect();
+        for (path, edits) in change.writes().edits_by_path() {
+            let places: Vec<Edit> = edits.into_iter().map(place_of).collect();
+            let asked = values::asked(change.writes(), path, &places, patterns);
+            all.extend(places.into_iter().zip(asked).map(|(place, new)| Self { path: path.to_owned(), place: Some(place), new }));
+        }
+        all
+    }
+
+    /// Without its value, unless a wide audience may read that. `None`: its place itself contains such a value, as that of an item does.
+    pub(crate) fn harmless(self, patterns: &Patterns) -> Option<Self> {
+        let place = ChangedPlace(self.place.as_ref());
+        let name = place.key_with_item();
+        let new = Some(self.new.read_by(Audience::Wide, &self.path, place.0, patterns)).filter(Kept::is_known);
+        let is_item = name != place.key();
+        if stored::key(&name, &self.path, patterns) != name || is_item && !matches!(new, Some(Kept::Value(_))) {
+            return None;
+        }
+        Some(Self { new: new.unwrap_or_default(), ..self })
+    }
+
+    pub(crate) fn has_value(&self) -> bool {
+        self.new.is_known()
+    }
+
+    fn shown(&self, patterns: &Patterns) -> AskedValue {
+        let named = ChangedValue { path: self.path.clone(), key: ChangedPlace(self.place.as_ref()).key(), ..ChangedValue::default() };
+        AskedValue::of(&named, self.place.as_ref(), &Kept::Unknown, &self.new, patterns)
+    }
+}
 
 #[derive(FromRow)]
 struct Row {
@@ -38,6 +88,8 @@ struct Row {
     partition_key: String,
     of_request: Option<String>,
     of_proposal: Option<String>,
+    has_edits: bool,
+    purged: Option<String>,
 }
 
 impl Row {
@@ -49,40 +101,47 @@ impl Row {
         let corrupt = |why| StoreError::corrupt(format!("content of request {}: {why}", self.operation_id));
         Change::from_stored(Action::Change, stored).map(Some).map_err(corrupt)
     }
+
+    /// `None`: the row has neither its content nor what the purge has kept of it.
+    fn asked(&self, patterns: &AllPatterns) -> Result<Option<Asked>, StoreError> {
+        let patterns = patterns.of(&self.partition_key);
+        let change = self.change()?;
+        let keys = match &change {
+            Some(change) => Some(AskedKey::all_of(change, patterns)),
+            None => from_optional_json("values.read_ended_contents", self.purged.clone())?,
+        };
+
+        Ok(keys.map(|keys: Vec<AskedKey>| Asked {
+            values: keys.iter().take(LISTED_MAX).map(|key| key.shown(patterns)).collect(),
+            is_hold: change.as_ref().is_some_and(Change::is_rollback),
+            partition_key: self.partition_key.clone(),
+            ..Asked::default()
+        }))
+    }
 }
 
-/// By the id of the request or the proposal. After the purge of its content, a change has no entry.
+/// By the id of the request or the proposal.
 pub(super) async fn of_contents(store: &Store, ids: &[&str]) -> Result<BTreeMap<String, Asked>, StoreError> {
     let mut found = BTreeMap::new();
     if ids.is_empty() {
         return Ok(found);
     }
 
-    let rows: Vec<Row> = store.rows(READ_CONTENTS, (json!(ids).to_string(),)).await?;
+    let rows: Vec<Row> = store.rows(READ_CONTENTS, (SMALL_BYTES_MAX, SMALL_BYTES_MAX, json!(ids).to_string())).await?;
     let patterns = AllPatterns::for_rows(store, &rows).await?;
+    let mut large = Vec::new();
     for row in rows {
-        let Some(change) = row.change()? else { continue };
-        let values = values_of(&change, patterns.of(&row.partition_key));
-        found.insert(
-            row.operation_id,
-            Asked { values, is_hold: change.is_rollback(), partition_key: row.partition_key, ..Asked::default() },
-        );
+        if let Some(asked) = row.asked(&patterns)? {
+            found.insert(row.operation_id, asked);
+        } else if row.has_edits {
+            large.push(row.operation_id);
+        }
+    }
+
+    for few in large.chunks(LARGE_CONTENTS_MAX) {
+        for row in store.rows::<Row>(READ_CONTENTS, (u32::MAX, u32::MAX, json!(few).to_string())).await? {
+            found.extend(row.asked(&patterns)?.map(|asked| (row.operation_id, asked)));
+        }
     }
     Ok(found)
-}
-
-/// As the marks had them.
-fn values_of(change: &Change, patterns: &Patterns) -> Vec<AskedValue> {
-    let value = |path: &str, place: Option<&Edit>, new: &Kept| {
-        let named = ChangedValue { path: path.to_owned(), key: ChangedPlace(place).key(), ..ChangedValue::default() };
-        AskedValue::of(&named, place, &Kept::Unknown, new, patterns)
-    };
-
-    let mut all: Vec<AskedValue> = change.files().iter().map(|file| value(&file.path, None, &Kept::Unknown)).collect();
-    for (path, edits) in change.writes().edits_by_path() {
-        let places: Vec<Edit> = edits.into_iter().map(place_of).collect();
-        let asked = values::asked(change.writes(), path, &places, patterns);
-        all.extend(places.iter().zip(&asked).map(|(place, new)| value(path, Some(place), new)));
-    }
-    all
 }

@@ -23,10 +23,7 @@ pub(super) enum Clearing {
 pub(super) fn clear(member: &Member, state: &StoredState, now: Moment) -> Result<Clearing, AdmitOutcome> {
     super::lockouts::check(member, state)?;
     if let Some(path) = member.forbidden_file.as_deref() {
-        return Err(AdmitOutcome::NotAllowed {
-            reason: format!("the change depends on a value of {path}, which you may not read"),
-            code: None,
-        });
+        return Err(AdmitOutcome::not_allowed(format!("the change depends on a value of {path}, which you may not read")));
     }
 
     let request = &member.request;
@@ -49,7 +46,7 @@ pub(super) fn clear(member: &Member, state: &StoredState, now: Moment) -> Result
             set.partition,
             model::rules::FILE
         );
-        return Err(AdmitOutcome::NotAllowed { reason, code: None });
+        return Err(AdmitOutcome::not_allowed(reason));
     }
     if set.is_stale && request.action != Action::Revoke {
         return Err(AdmitOutcome::RulesStale);
@@ -66,7 +63,7 @@ pub(super) fn clear(member: &Member, state: &StoredState, now: Moment) -> Result
     if request.action == Action::Grant
         && let Some(reason) = set.missed_target(rule, request.target.as_str())
     {
-        return Err(AdmitOutcome::NotAllowed { reason, code: None });
+        return Err(AdmitOutcome::not_allowed(reason));
     }
     if request.action == Action::Revoke || rule.needed() == 0 {
         return Ok(Clearing::Enters(Cleared { requester, clearance: Some(rule.clearance(&set.commit_sha, Vec::new())) }));
@@ -89,13 +86,13 @@ fn check_without_rules(
 
     let about = About::target(key.map_or("", |key| key.as_str()), &request.target);
     if !Rights::without_rules(identity).may(Act::Ask, &about) {
-        return Err(AdmitOutcome::NotAllowed { reason: "a job's own token can be used only in a partition with rules".into(), code: None });
+        return Err(AdmitOutcome::not_allowed("a job's own token can be used only in a partition with rules".into()));
     }
 
     // A later check refuses a request without a partition. Its target may be in a file of another partition that is not read yet.
     let Some((key, _)) = stored else { return Ok(()) };
     if request.action != Action::Change && !Rights::without_rules(identity).may(Act::AskForAccess, &about) {
-        return Err(AdmitOutcome::NotAllowed { reason: only_for_operators(key, identity, request), code: None });
+        return Err(AdmitOutcome::not_allowed(only_for_operators(key, identity, request)));
     }
     Ok(())
 }

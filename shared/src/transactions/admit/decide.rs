@@ -1,5 +1,6 @@
 //! The parts of the decision about a new request: pure functions of the rows that were read.
 
+use api::accesses::ReturningAccess;
 use model::decide::values::order::Mark;
 use model::ids::{OperationId, PartitionKey, SubjectId};
 use model::moment::Moment;
@@ -56,6 +57,14 @@ impl Admitted<'_> {
     /// Whether it is a grant that changes an access in force.
     pub fn changes(&self) -> bool {
         self.member.request.action == Action::Grant && self.from.as_ref().is_some_and(Access::is_changeable)
+    }
+
+    /// What returns after this grant, if it starts now.
+    fn afterwards(&self, now: Moment) -> Box<[ReturningAccess]> {
+        let Some(grant) = self.change.as_grant().filter(|grant| grant.is_temporary) else { return Box::default() };
+        let request = &self.member.request;
+        let end = request.expires_at.or(request.end(now)).map(Moment::to_rfc3339);
+        ReturningAccess::all_after(grant, end.as_deref(), request.subject.as_str(), request.target.as_str()).into()
     }
 
     /// The data of its event `request.admitted`. The events of the requests that it ends have the same subject and target.
@@ -136,11 +145,11 @@ pub(super) fn propose(
 ) -> Result<AdmitOutcome, StoreError> {
     let now = state.now;
     let mut outcome = proposing::open(&one, marks, rule, state, now)?;
-    if let AdmitOutcome::Proposed(proposed) = &mut outcome
-        && terms.asks_rounds
-        && state.marks.is_first(&one)
-    {
-        proposed.asks_round = Some(one.partition);
+    if let AdmitOutcome::Proposed(proposed) = &mut outcome {
+        proposed.afterwards = one.afterwards(now);
+        if terms.asks_rounds && state.marks.is_first(&one) {
+            proposed.asks_round = Some(one.partition);
+        }
     }
     Ok(outcome)
 }
@@ -162,7 +171,11 @@ pub(super) fn enter(one: &mut Admitted<'_>, marks: Vec<Mark>, state: &mut Stored
         terms.asks_rounds && one.from.as_ref().and_then(|from| from.underway.as_ref()).is_some_and(|grant| grant.is_in_batch());
     let asks_round = (one.asks_round || needs_head || stops_batch).then(|| one.partition.clone());
     let created_at = one.created_at(state.now).to_rfc3339();
-    Admission { asks_round, ..Admission::new(member.operation.clone(), OperationStatus::Waiting, created_at) }
+    Admission {
+        asks_round,
+        afterwards: one.afterwards(state.now),
+        ..Admission::new(member.operation.clone(), OperationStatus::Waiting, created_at)
+    }
 }
 
 /// A request without approval passes: its round reads the newest files.

@@ -40,7 +40,7 @@ pub(super) fn check(member: &Member, state: &StoredState) -> Result<(), AdmitOut
     } else {
         return Ok(());
     };
-    Err(AdmitOutcome::NotAllowed { reason, code: None })
+    Err(AdmitOutcome::not_allowed(reason))
 }
 
 /// Fails if a party was locked out after the read, or has lost a link.

@@ -208,7 +208,16 @@ pub(super) fn repeated(member: &Member, state: &StoredState) -> Option<AdmitOutc
     let approvers = rules.and_then(|set| set.rules.named(&rule)).map(|rule| approvers(rule, member, &state.persons)).unwrap_or_default();
     // With our own id, the COMMIT without an answer took effect.
     let is_duplicate = proposal != ProposalId::from(&member.operation);
-    Some(AdmitOutcome::Proposed(Proposed { proposal, is_duplicate, rule, approvers, needed, deadline, asks_round: None }))
+    Some(AdmitOutcome::Proposed(Proposed {
+        proposal,
+        is_duplicate,
+        rule: rule.into(),
+        approvers,
+        needed,
+        deadline: deadline.into(),
+        asks_round: None,
+        afterwards: Box::default(),
+    }))
 }
 
 fn requester(member: &Member) -> &str {

@@ -82,7 +82,7 @@ const READ_MEMBERS: &str = sql!(
         claimed.suspect_of IS NOT NULL AS is_suspect, \
         (SELECT SUBSTRING(membership.evidence, 6) FROM merge_batch_member membership \
             WHERE membership.batch_id = claimed.batch_id AND membership.operation_id = claimed.operation_id \
-                AND membership.outcome IS NULL AND membership.evidence LIKE 'idle%') AS idle, \
+                AND membership.outcome IS NULL) AS idle, \
         request.changes, request.action = {Action::Grant} AND (request.changes = 1 OR request.withdraw_requested_at IS NOT NULL) \
             AND binding.operation_id <> request.operation_id AS is_overtaken, request.expires_at, \
         (SELECT NULLIF(membership.next_partition, claimed.partition_key) FROM merge_batch_member membership \
@@ -143,6 +143,7 @@ const RECORD_OPEN_OUTCOMES: &str = sql!(
     SET m.outcome = j.outcome, m.evidence = j.evidence WHERE m.outcome IS NULL"
 );
 
+/// No other member has evidence before its outcome.
 const NOTE_IDLE_OPEN_MEMBERS: &str = sql!(
     "/* members.note_idle_open_members */ \
     UPDATE JSON_TABLE(?, '$[*]' COLUMNS ( \

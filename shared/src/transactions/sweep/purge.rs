@@ -2,9 +2,10 @@
 //!
 //! Rows are found by plain reads and deleted through their primary keys. A removable row stays removable, so the delete needs no
 //! further check. Two purges at the same time remove each row once.
-//! Locks, in house order: waiting rows, contents, paths, roles, keys of revokes, outbox, idempotency records, proposals, decisions, their
-//! marks, old values. Histories, audit, members, operations and batches are never removed.
+//! Locks, in house order: waiting rows, contents, paths, roles, asked values, keys of revokes, outbox, idempotency records, proposals,
+//! decisions, their marks, old values. Histories, audit, members, operations and batches are never removed.
 
+mod asked;
 pub(in crate::transactions) mod proposals;
 mod revoke_keys;
 pub(in crate::transactions) mod roles;
@@ -261,11 +262,12 @@ async fn contents_after(tx: &mut Tx<'_>, after: &str, window: u32) -> Result<Pur
     let next = if is_full { operations.last().cloned() } else { read_window(tx, after, window).await?.1 };
     let next = next.map(OperationId::parse).transpose()?;
     kept_rows.sort_unstable();
-    let roles = roles::keep_roles(tx, &operations).await?;
+    let mut kept = roles::keep_roles(tx, &operations).await?;
+    kept.extend(asked::keep_values(tx, &operations).await?);
     let waiting_rows = tx.write_list(DELETE_KEPT_ROWS, &kept_rows).await?;
     let contents = tx.write_list(DELETE_CONTENTS, &operations).await?;
     let paths = tx.write_list(DELETE_PATHS, &operations).await?;
-    for (sql, params) in roles {
+    for (sql, params) in kept {
         tx.write(sql, params).await?;
     }
     Ok(Purged { waiting_rows, contents, paths, next, ..Purged::default() })

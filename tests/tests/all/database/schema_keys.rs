@@ -99,9 +99,11 @@ async fn every_table_has_a_version_except_append_only_tables() {
                        AND c.table_name = t.table_name AND c.column_name = 'version') ORDER BY 1";
     let append_only = [
         "apply_look",
+        "asked_value",
         "audit_record",
         "binding_history",
         "branch_commit",
+        "branch_head",
         "decision",
         "due_return",
         "file_outline",

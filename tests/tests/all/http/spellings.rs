@@ -71,7 +71,7 @@ async fn a_body_in_another_format_is_refused_with_its_name() {
         (vec![], latin.to_vec(), 400, "Latin-1"),
         (vec![("content-encoding", "br")], b"\x0b\x02\x80".to_vec(), 400, "Content-Encoding br"),
         (vec![("content-encoding", "gzip")], packed(b"{}")[..12].to_vec(), 400, "compressed body cannot be read"),
-        (vec![], small, 413, "the limit is 262144"),
+        (vec![], small, 413, "more than 262144 bytes without its compression and the limit is 262144"),
     ] {
         for path in ["/requests", "/requests/batch"] {
             if status == 413 && path == "/requests/batch" {

@@ -18,7 +18,7 @@ use shared::transactions::sweep::purge::PurgeDated;
 /// The order of locks; all histories share one place.
 const HOUSE_ORDER: &[&[&str]] = &[
     &["branch_position"],
-    &["branch_commit"],
+    &["branch_commit", "branch_head"],
     &["file_outline"],
     &["merge_partition"],
     &["rule_set"],
@@ -35,6 +35,7 @@ const HOUSE_ORDER: &[&[&str]] = &[
     &["operation_content"],
     &["request_path"],
     &["grant_role"],
+    &["asked_value"],
     &["tally_position"],
     &["merge_tally"],
     &["operation"],

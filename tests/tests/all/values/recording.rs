@@ -11,6 +11,7 @@ mod costly {
     mod inner_commits;
     mod layouts;
     mod left_holds;
+    mod listed;
     mod moved_files;
     mod moving;
     mod old_paths;

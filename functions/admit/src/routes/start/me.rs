@@ -14,9 +14,9 @@ use crate::web::problems;
 
 pub(crate) async fn show(state: &AdmitState, caller: &Caller) -> Answered {
     let sight = Sight::of(state, caller).await?;
-    let waiting_for_me = match &caller.identity.person {
+    let (waiting_for_me, decisions_for_me) = match &caller.identity.person {
         Some(_) => count_to_decide(&state.store, &caller.identity).await.map_err(problems::store)?,
-        None => 0,
+        None => (0, 0),
     };
     let partitions = partitions(&state.store).await.map_err(problems::store)?;
     let open = partitions.iter().filter(|partition| partition.closed_at.is_none());
@@ -35,6 +35,7 @@ pub(crate) async fn show(state: &AdmitState, caller: &Caller) -> Answered {
         has_reviews: sight.may_somewhere(Act::ReadReviews) && sight.rule_sets.iter().any(|set| set.rules.has_reviews()),
         warnings,
         waiting_for_me,
+        decisions_for_me,
     })
 }
 

@@ -2,28 +2,21 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::decide::values::gap::Gap;
 use model::ids::OperationId;
+use pipeline::inherited_values::gaps_of;
 use shared::StoreError;
 use shared::read::claim::changes::changes;
 use shared::read::values::Asked;
 use shared::store::Store;
 
-use super::gaps::InheritedValues;
+use super::gaps::inherited_values;
 use crate::caller::sight::Sight;
 
 /// As [`pipeline::service_layouts::asked_values`], with the inherited values that this caller may read.
 pub(crate) async fn asked_values(store: &Store, sight: &Sight<'_>, ids: &BTreeSet<&str>) -> Result<BTreeMap<String, Asked>, StoreError> {
     let mut found = pipeline::service_layouts::asked_values(store, ids).await?;
-    let gaps: Vec<Gap> = found.values().flat_map(|asked| &asked.values).filter_map(|value| value.gap.clone()).collect();
-    let inherited = InheritedValues::read(store, sight, &gaps).await?;
-
-    for value in found.values_mut().flat_map(|asked| &mut asked.values) {
-        if let Some(gap) = &value.gap {
-            inherited.fill(gap, &mut value.trusted);
-            inherited.fill(gap, &mut value.wide);
-        }
-    }
+    let inherited = inherited_values(store, sight, &gaps_of(&found)).await?;
+    inherited.fill_all(&mut found);
     Ok(found)
 }
 

@@ -8,15 +8,15 @@ use deploys::summary::summary;
 use model::decide::values::Kept;
 use model::decide::values::changed::Landed;
 use model::decide::values::gap::Gap;
+use model::ids::BatchId;
 use model::moment::Moment;
 use pipeline::service_layouts::ServiceLayouts;
 use shared::StoreError;
-use shared::read::values::{Branches, LISTED_MAX, by_hand};
+use shared::read::values::{Branches, LISTED_MAX, SeenRow, by_hand};
 use shared::store::Store;
 
-use super::gaps::InheritedValues;
+use super::gaps::inherited_values;
 use super::view::View;
-use super::{cursor, next_cursor};
 use crate::AdmitState;
 use crate::caller::Caller;
 use crate::caller::sight::Sight;
@@ -24,30 +24,63 @@ use crate::web::answer::{self, Answered};
 use crate::web::problems;
 use crate::web::query::Query;
 
+/// One call reads one section of the changed keys. A cursor names the row before its section, and the commits of it that were listed.
+#[derive(Default)]
+struct Cursor {
+    before: Option<SeenRow>,
+    skipped: usize,
+}
+
+impl Cursor {
+    fn parse(text: &str) -> Option<Self> {
+        let (skipped, before) = match Vec::from_iter(text.split('_'))[..] {
+            [skipped] => (skipped, None),
+            [skipped, at, batch, entry, number] if entry.is_ascii() => {
+                let id = (BatchId(batch.parse().ok()?), entry.to_owned(), number.parse().ok()?);
+                (skipped, Some(SeenRow { at: Moment::parse(at).ok()?, id }))
+            }
+            _ => return None,
+        };
+        Some(Self { before, skipped: skipped.parse::<u32>().ok()? as usize })
+    }
+
+    fn text(&self) -> String {
+        match &self.before {
+            Some(SeenRow { at, id: (batch, entry, number) }) => format!("{}_{}_{batch}_{entry}_{number}", self.skipped, at.to_rfc3339()),
+            None => self.skipped.to_string(),
+        }
+    }
+}
+
 pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {
     let mut query = Query::of(request, &["text", "since", "cursor", "limit"]);
     let text = query.optional("text", |text| Ok(edits::folded(text.trim())));
     let since =
         query.optional("since", |text| Moment::parse(text).map_err(|_| format!("{text:?} is no time such as 2027-01-31T09:00:00Z")));
-    let skipped = cursor(&mut query);
+    let cursor = query.optional("cursor", |text| Cursor::parse(text).ok_or_else(|| "it is not the next_cursor of a page".to_owned()));
+    let Cursor { before, skipped } = cursor.unwrap_or_default();
     let limit = query.limit() as usize;
     query.end()?;
 
     let sight = Sight::of(state, caller).await?;
-    let mut all = readable(&state.store, &sight, since.unwrap_or(Moment::EPOCH)).await.map_err(problems::store)?;
+    let (changes, last) = by_hand(&state.store, since.unwrap_or(Moment::EPOCH), before.as_ref()).await.map_err(problems::store)?;
+    let mut all = readable(&state.store, &sight, &changes).await.map_err(problems::store)?;
     if let Some(text) = &text {
         all.retain(|commit| commit.iter().any(|change| has_text(change, text)));
     }
 
-    let next_cursor = next_cursor(skipped + limit, all.len());
+    let next = if skipped + limit < all.len() {
+        Some(Cursor { before, skipped: skipped + limit })
+    } else {
+        last.map(|last| Cursor { before: Some(last), skipped: 0 })
+    };
     let page: Vec<Vec<Landed>> = all.into_iter().skip(skipped).take(limit).collect();
     let commits = shown(&state.store, &sight, &page).await.map_err(problems::store)?;
-    answer::ok(&CommitPage { commits, next_cursor })
+    answer::ok(&CommitPage { commits, next_cursor: next.as_ref().map(Cursor::text) })
 }
 
 /// The changes of each commit that the caller may read, the newest commit first.
-async fn readable(store: &Store, sight: &Sight<'_>, since: Moment) -> Result<Vec<Vec<Landed>>, StoreError> {
-    let changes = by_hand(store, since).await?;
+async fn readable(store: &Store, sight: &Sight<'_>, changes: &[Landed]) -> Result<Vec<Vec<Landed>>, StoreError> {
     let branches = Branches::read(store).await?;
     let view = View::read(store, sight).await?;
 
@@ -77,7 +110,7 @@ fn has_text(change: &Landed, text: &str) -> bool {
 
 async fn shown(store: &Store, sight: &Sight<'_>, commits: &[Vec<Landed>]) -> Result<Vec<HandCommit>, StoreError> {
     let gaps: Vec<Gap> = commits.iter().flat_map(|changes| changes.iter().take(LISTED_MAX)).filter_map(gap_of).collect();
-    let inherited = InheritedValues::read(store, sight, &gaps).await?;
+    let inherited = inherited_values(store, sight, &gaps).await?;
     let layouts = ServiceLayouts::read(store).await?;
 
     let value = |change: &Landed| {
@@ -105,7 +138,7 @@ async fn shown(store: &Store, sight: &Sight<'_>, commits: &[Vec<Landed>]) -> Res
     Ok(commits.iter().map(commit).collect())
 }
 
-/// Before a commit has added its file, an environment may not have had the service at all.
+/// Before a commit has added its file or its key, an environment may not have had the service at all.
 fn gap_of(change: &Landed) -> Option<Gap> {
     change.old_sha.as_ref()?;
     Gap::of_landed(change)

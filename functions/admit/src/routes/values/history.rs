@@ -10,13 +10,14 @@ use model::decide::values::changed::Landed;
 use model::decide::values::gap::Gap;
 use model::input_error::InputError;
 use model::state::ApplyStatus;
+use pipeline::inherited_values::InheritedValues;
 use serde_json::Value;
 use shared::StoreError;
 use shared::read::values::{Branches, HISTORY_MAX, Present, before, rollbacks};
 use shared::store::Store;
 
 use super::file::{History, NamedFile, target_of};
-use super::gaps::InheritedValues;
+use super::gaps::inherited_values;
 use super::view::View;
 use super::{Open, cursor, inherited, next_cursor};
 use crate::AdmitState;
@@ -74,7 +75,7 @@ async fn whole_page(store: &Store, sight: &Sight<'_>, branches: &Branches, histo
     let view = View::read(store, sight).await?;
     let readable = view.changes(changes);
     let gaps: Vec<Gap> = readable.iter().filter_map(Gap::of_landed).collect();
-    let inherited = InheritedValues::read(store, sight, &gaps).await?;
+    let inherited = inherited_values(store, sight, &gaps).await?;
     let rollbacks = Box::pin(rollbacks_among(store, changes)).await?;
     Ok(HistoryPage {
         present: present.iter().map(|change| open.shown(&view, branches, change)).collect(),
@@ -92,7 +93,7 @@ struct Facts<'f> {
 }
 
 /// The earlier value of a rollback can be on a later page, or in an earlier file of the environment.
-async fn rollbacks_among<'c>(store: &Store, changes: &'c [Landed]) -> Result<Vec<&'c Landed>, StoreError> {
+pub(crate) async fn rollbacks_among<'c>(store: &Store, changes: &'c [Landed]) -> Result<Vec<&'c Landed>, StoreError> {
     let mut held: Vec<&Landed> = changes.iter().filter(|change| change.is_hold && !change.changes_nothing()).collect();
     if held.iter().all(|change| is_rollback(change, changes)) {
         return Ok(held);

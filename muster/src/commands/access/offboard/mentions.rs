@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use api::ops::persons::{Mention, Offboarded, ProbableEntry};
+use api::ops::persons::{Mention, Offboarded, ProbableEntry, in_partition};
 
-use super::{section, without_default};
+use super::section;
 use crate::commands::base::shell::quoted;
 use crate::screen::Screen;
 
@@ -19,7 +19,7 @@ pub fn show(found: &Offboarded, subject: &str, screen: &Screen) {
 
     // A long answer has some mentions only as their location, or as a number.
     let listed: BTreeSet<String> = open.iter().map(|one| one.location()).collect();
-    let unlisted = found.unexplained.iter().filter(|location| !listed.contains(*location)).map(|location| without_default(location));
+    let unlisted = found.unexplained.iter().filter(|location| !listed.contains(*location)).cloned();
     section(&format!("These mentions may give {subject} access:"), open.into_iter().map(line).chain(unlisted), screen);
     if !found.unexplained.is_empty() {
         screen.say("Remove each with a commit, or add a place for its list. If it is another name of the person, offboard that name too.");
@@ -30,7 +30,7 @@ pub fn show(found: &Offboarded, subject: &str, screen: &Screen) {
 
 pub fn show_probable(found: &Offboarded, subject: &str, screen: &Screen) {
     let line = |ProbableEntry { entry, .. }: &ProbableEntry| {
-        without_default(&format!("partition {}: {} (target {})", entry.partition, entry.path, entry.target_key))
+        in_partition(&entry.partition, format!("{} (target {})", entry.path, entry.target_key))
     };
     for name in found.probable.iter().map(|one| &one.name).collect::<BTreeSet<_>>() {
         let entries = found.probable.iter().filter(|one| one.name == *name).map(line);
@@ -60,8 +60,6 @@ fn short_section(heading: &str, mut lines: Vec<String>, screen: &Screen) {
 }
 
 fn line(mention: &Mention) -> String {
-    without_default(&match mention.line {
-        0 => format!("partition {}: {}: the name is in the path", mention.partition, mention.path),
-        _ => format!("{}: {}", mention.location(), mention.text),
-    })
+    let Mention { partition, path, line, text, .. } = mention;
+    in_partition(partition, if *line == 0 { format!("{path}: the name is in the path") } else { format!("{path}:{line}: {text}") })
 }

@@ -78,7 +78,7 @@ const REWRITE_PARTITION: &str = sql!(
     WHERE partition_key = ? AND version = ?"
 );
 
-pub(super) const TABLES: [Table; 16] = [
+pub(super) const TABLES: [Table; 17] = [
     Table {
         name: "operation",
         columns: &[Id, Id, Text, Text, Id, Text, Json],
@@ -186,6 +186,14 @@ pub(super) const TABLES: [Table; 16] = [
             UPDATE apply_state SET expected = ?, check_name = LEFT(?, 1024), check_url = LEFT(?, 1024), found_checks = ?, watched = ?, \
                 version = version + 1 \
             WHERE operation_id = ? AND version = ?",
+    },
+    Table {
+        name: "asked_value",
+        columns: &[Json],
+        first: "",
+        window: window_of!("asked_value", "operation_id"),
+        find: rows_of!("asked_value", "asked", "operation_id", "operation_id"),
+        rewrite: "/* forget.rewrite_asked_value */ UPDATE asked_value SET asked = ? WHERE operation_id = ?",
     },
     Table {
         name: "grant_role",

@@ -145,3 +145,25 @@ async fn an_approver_sees_which_role_returns_and_which_is_lost() {
         assert!(company.deletes("ann", &path).await);
     }
 }
+
+#[tokio::test]
+async fn a_dry_run_says_which_role_would_return_to_a_caller_who_may_read_it() {
+    let company = Company::with_writer("ann").await;
+    company.merged("ann", &grant("ann", "admin", Some(1))).await;
+
+    for (caller, role, hours, is_temporary, afterwards) in [
+        ("ann", "admin", 2, false, writer()),
+        ("ann", "admin", 24, false, writer()),
+        ("ann", "reader", 2, true, writer()),
+        ("ann", "reader", 2, false, json!([])),
+        ("portal", "reader", 2, true, Value::Null),
+    ] {
+        let mut item = grant("ann", role, Some(hours));
+        item["temporary"] = json!(is_temporary);
+        item["idempotency_key"] = json!("tried");
+        let call = json!({ "requests": [item], "dry_run": true });
+
+        let answer = company.api.call(&who(caller), "POST", "/requests/batch", Some(&call)).await.body;
+        assert!(answer["results"][0]["request"].is_object() && answer["afterwards"] == afterwards, "{caller} {role} {hours}: {answer}");
+    }
+}
