@@ -13,6 +13,8 @@ pub const CONFIGURATION: &str = "muster.toml";
 const SERVER: &str = "server";
 /// The forge's number of the repository, which survives a rename.
 const PROJECT_ID: &str = "project-id";
+/// The name that `muster setup` gave the folder. By this file, a checkout finds a copy that has another name.
+const FIRST_NAME: &str = "first-name";
 
 pub struct Installation {
     pub folder: PathBuf,
@@ -25,7 +27,11 @@ impl Installation {
         let named = |site: &str| {
             let name = folder_name(site, &remote.path);
             // For a repository that was renamed or has joined, a file with its name contains the name of the folder.
-            Self { folder: data.join(fs::read_to_string(data.join(&name)).unwrap_or(name).trim()) }
+            let own = Self { folder: data.join(fs::read_to_string(data.join(&name)).unwrap_or(name).trim()) };
+            match <[Self; 1]>::try_from(own.restored_copies()) {
+                Ok([copy]) => copy,
+                Err(_) => own,
+            }
         };
         // An older release named the folder after the alias.
         let of_alias = remote.alias_site.as_deref().map(named).filter(|found| found.configuration().exists());
@@ -35,7 +41,7 @@ impl Installation {
     /// The complete installations for repositories on the host of this remote.
     pub fn on_host_of(remote: &Remote) -> Vec<Self> {
         let hosts: Vec<String> = [&remote.site].into_iter().chain(&remote.alias_site).map(|site| folder_name(site, "")).collect();
-        Self::complete().filter(|one| hosts.iter().any(|host| one.name().starts_with(host))).collect()
+        Self::complete().filter(|one| hosts.iter().any(|host| one.first_name().starts_with(host))).collect()
     }
 
     pub fn complete() -> impl Iterator<Item = Self> {
@@ -44,6 +50,18 @@ impl Installation {
 
     fn name(&self) -> String {
         self.folder.file_name().unwrap_or_default().to_string_lossy().into_owned()
+    }
+
+    fn first_name(&self) -> String {
+        fs::read_to_string(self.folder.join(FIRST_NAME)).unwrap_or_else(|_| self.name())
+    }
+
+    /// The copies of this folder under other names. There are none while the folder itself is complete.
+    pub fn restored_copies(&self) -> Vec<Self> {
+        if self.configuration().exists() {
+            return Vec::new();
+        }
+        Self::complete().filter(|copy| copy.first_name() == self.name()).collect()
     }
 
     /// Lets [`Self::of`] find this installation for the remote, too. The folder stays, so its server and other checkouts go on.
@@ -83,6 +101,16 @@ impl Installation {
         Self::of(&Remote::of_checkout().ok()?).filter(|found| found.configuration().exists())
     }
 
+    /// Fails if the checkout has no installation because several folders are copies of it.
+    pub fn check_for_copies() -> Result<()> {
+        let own = Self::complete().next().and_then(|_| Self::of(&Remote::of_checkout().ok()?));
+        let copies: Vec<String> = own.iter().flat_map(Self::restored_copies).map(|copy| copy.folder.display().to_string()).collect();
+        if copies.len() > 1 {
+            bail!("these folders are backups of the same installation: {}. Keep one there, and move the others away", copies.join(", "));
+        }
+        Ok(())
+    }
+
     /// The installation whose configuration is this file.
     pub fn with_configuration(path: &Path) -> Option<Self> {
         let path = path.canonicalize().ok()?;
@@ -111,6 +139,7 @@ impl Installation {
     /// Copies the settings into a folder, and lets only the user enter it.
     pub fn copy_settings(&self, to: &Path) -> std::io::Result<()> {
         home::lock_file(to, "lock")?;
+        home::write_private(to, FIRST_NAME, &self.first_name())?;
         for name in [CONFIGURATION, PROJECT_ID, ".gitignore"] {
             if self.folder.join(name).exists() {
                 home::write_private(to, name, &String::from_utf8_lossy(&fs::read(self.folder.join(name))?))?;

@@ -156,6 +156,9 @@ pub async fn run(options: ServeOptions) -> Result<ExitCode> {
     // The token that `muster setup` has stored must not go to another forge.
     let names_forge = given.contains_key("FORGE_URL") || given.contains_key("GITLAB_URL");
     let installation = if options.demo || names_forge { None } else { find() };
+    if installation.is_none() && options.config.is_none() && !options.demo && !names_forge {
+        Installation::check_for_copies().map_err(wrong)?;
+    }
     let upgrade = if options.upgrade_mysql { Upgrade::Asked } else { Upgrade::NotAsked };
     let (mut installed, sources) = match (&demo, &installation) {
         (Some(demo), _) => (None, Sources::only(demo.settings(given))),

@@ -12,6 +12,7 @@ pub mod late_merges;
 mod left;
 mod line;
 pub mod lost_batches;
+mod lost_commits;
 mod members;
 mod moved;
 pub mod moves;

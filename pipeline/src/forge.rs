@@ -243,6 +243,9 @@ pub trait Forge: Send + Sync {
     /// The accounts whose approval is in force.
     async fn approvers(&self, project: &ProjectRef, iid: u64) -> ForgeResult<Vec<String>>;
 
+    /// Whether the account of our token has opened the merge request. Unlike the author of a commit, nobody else can claim that.
+    async fn has_opened(&self, project: &ProjectRef, iid: u64) -> ForgeResult<bool>;
+
     /// A text that changes when a person reviews, changes or ends the merge request; one call. `None`: only a full look can tell.
     async fn activity(&self, project: &ProjectRef, iid: u64) -> ForgeResult<Option<String>>;
 

@@ -30,6 +30,7 @@ mod receivers;
 mod record;
 mod renamed;
 mod requirements;
+mod restrictions;
 mod role_bindings;
 mod values;
 

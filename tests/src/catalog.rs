@@ -140,6 +140,7 @@ macro_rules! commands {
             RecordCommits: "record_commits",
             RecordFound: "record_found",
             RecordLayout: "record_layout",
+            RecordLost: "record_lost",
             RecordMoves: "record_moves",
             MoveFiles: "move_files",
             RedirectChange: "redirect_change",

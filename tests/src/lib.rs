@@ -16,6 +16,7 @@ pub mod journey;
 pub mod lease;
 pub mod logged;
 pub mod looks;
+pub mod lost;
 pub mod mutated;
 pub mod points;
 pub mod port;

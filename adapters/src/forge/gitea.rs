@@ -211,6 +211,10 @@ impl Forge for Gitea {
         Ok(self.repository(project).await?.reviews(iid).await?.objectors)
     }
 
+    async fn has_opened(&self, project: &ProjectRef, iid: u64) -> ForgeResult<bool> {
+        self.repository(project).await?.has_opened(iid).await
+    }
+
     async fn approvers(&self, project: &ProjectRef, iid: u64) -> ForgeResult<Vec<String>> {
         Ok(self.repository(project).await?.reviews(iid).await?.approvers)
     }

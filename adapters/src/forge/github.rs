@@ -211,6 +211,10 @@ impl Forge for GitHub {
         Ok(self.repository(project).await?.pull(iid).await?.objectors())
     }
 
+    async fn has_opened(&self, project: &ProjectRef, iid: u64) -> ForgeResult<bool> {
+        Ok(self.repository(project).await?.pull(iid).await?.viewer_did_author)
+    }
+
     async fn approvers(&self, project: &ProjectRef, iid: u64) -> ForgeResult<Vec<String>> {
         Ok(self.repository(project).await?.pull(iid).await?.approvers())
     }

@@ -179,6 +179,10 @@ impl Forge for GitLab {
         self.repository(project).objectors(iid).await
     }
 
+    async fn has_opened(&self, project: &ProjectRef, iid: u64) -> Result<bool, ForgeError> {
+        self.repository(project).has_opened(iid).await
+    }
+
     async fn approvers(&self, project: &ProjectRef, iid: u64) -> Result<Vec<String>, ForgeError> {
         self.repository(project).approvers(iid).await
     }

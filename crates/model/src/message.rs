@@ -1,6 +1,7 @@
 //! Text for the commits and the merge request of a batch, from the partition's template.
 
 mod lines;
+pub mod restrictions;
 
 pub use lines::wrapped;
 use lines::{LINE_MAX, count_trailers, width};
@@ -84,6 +85,10 @@ pub fn problems(template: &str) -> Vec<String> {
     let lower = template.to_lowercase().replace(['_', '-'], " ");
     check(lower.contains("[skip ci]") || lower.contains("[ci skip]"), "contains [skip ci], so no pipeline would check a batch");
     check(lower.contains("muster batch:"), "contains the line Muster-Batch, which Muster writes itself");
+    for name in restrictions::NAMES {
+        let is_named = lower.contains(&format!("{}:", name.to_lowercase().replace('-', " ")));
+        check(is_named, &format!("contains the line {name}, which Muster writes itself"));
+    }
     problems
 }
 

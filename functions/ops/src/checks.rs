@@ -5,3 +5,4 @@ pub(crate) mod doctor;
 pub(crate) mod sample;
 pub(crate) mod stalls;
 pub(crate) mod trial;
+pub(crate) mod unrestored;

@@ -155,10 +155,11 @@ async fn a_backup_of_the_running_server_is_restored_and_names_what_it_lacks() {
     assert!(examined.code == Some(1) && examined.out.contains("v60") && !examined.out.contains("v41"), "{examined:?}");
     assert_eq!(machine.run(&["set", SHOP, "tag=v40", "--sequence", "40"]).await.code, Some(7), "the copy knows build 41");
     machine.done(&["resume", "--reason", "checked"]).await;
+    assert_eq!(machine.run(&["set", SHOP, "tag=v50", "--sequence", "50"]).await.code, Some(7), "the lost commit has build 60");
     machine.done(&["set", SHOP, "tag=v61", "--sequence", "61", "--wait"]).await;
     assert_eq!(server.end().await, Some(0));
 
-    restore("stopped").expect("the copy");
+    restore("stopped").and_then(|()| fs::rename(&folder, folder.with_file_name("any name"))).expect("the copy");
     let _server = machine.serve().await;
     assert_eq!(machine.run(&["set", SHOP, "tag=v50", "--sequence", "50"]).await.code, Some(7), "the copy knows build 60");
 }

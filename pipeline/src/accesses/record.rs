@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use model::ids::{OperationId, TargetKey};
+use model::moment::Moment;
 use model::state::HandChange;
 use places::Places;
 use shared::StoreError;
@@ -39,6 +40,8 @@ pub struct Recorder<'r> {
     pub command: &'r Command,
     /// Only the reader of the branch has it.
     pub compared: Option<ComparedHead>,
+    /// Only after a restore: when the compared commit came to the branch.
+    pub landed_at: Option<Moment>,
 }
 
 impl Recorder<'_> {
@@ -71,7 +74,16 @@ impl Recorder<'_> {
         let Command { actor, person, reason, .. } = self.command.clone();
         let partition = self.partition.key.clone();
         let partition_version = Some(self.version_of_settings().await?);
-        let transaction = Adopt { partition, partition_version, accesses, actor, person, reason, compared: self.compared.clone() };
+        let transaction = Adopt {
+            partition,
+            partition_version,
+            accesses,
+            actor,
+            person,
+            reason,
+            compared: self.compared.clone(),
+            landed_at: self.landed_at,
+        };
         Ok(self.store.run(&transaction).await? == AdoptOutcome::Adopted)
     }
 
@@ -87,13 +99,29 @@ impl Recorder<'_> {
 
     /// Ends at most [`AT_ONCE`] absent accesses. Returns those that have ended; the others have changed since they were read.
     pub async fn end<'f>(&self, absent: &[&'f Finding]) -> Result<Vec<&'f Finding>, StoreError> {
+        self.end_as(absent, ending).await
+    }
+
+    /// As [`Self::end`], for entries that Muster itself has removed. Nobody needs to confirm that.
+    pub(crate) async fn end_revoked<'f>(&self, absent: &[&'f Finding]) -> Result<Vec<&'f Finding>, StoreError> {
+        self.end_as(absent, |finding| Some(Absent { by_hand: None, ..ending(finding)? })).await
+    }
+
+    async fn end_as<'f>(&self, absent: &[&'f Finding], ending: fn(&Finding) -> Option<Absent>) -> Result<Vec<&'f Finding>, StoreError> {
         if absent.is_empty() || self.command.dry_run {
             return Ok(absent.to_vec());
         }
         let (findings, accesses): (Vec<&Finding>, Vec<Absent>) = absent.iter().filter_map(|one| Some((*one, ending(one)?))).unzip();
         let Command { actor, person, reason, .. } = self.command.clone();
-        let transaction =
-            EndAbsent { partition: self.partition.key.clone(), accesses, actor, person, reason, compared: self.compared.clone() };
+        let transaction = EndAbsent {
+            partition: self.partition.key.clone(),
+            accesses,
+            actor,
+            person,
+            reason,
+            compared: self.compared.clone(),
+            landed_at: self.landed_at,
+        };
         let EndAbsentOutcome::Ended { revokes } = self.store.run(&transaction).await? else { return Ok(Vec::new()) };
         let all = findings.into_iter().zip(&transaction.accesses);
         let ended: Vec<&Finding> = all.filter_map(|(finding, access)| revokes.contains(&access.operation).then_some(finding)).collect();

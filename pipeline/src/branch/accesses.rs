@@ -15,6 +15,7 @@ use shared::transactions::access::note_comparison::NoteComparison;
 
 use self::pass::Pass;
 use self::touched::Touched;
+use super::lost_commits::LostCommit;
 use super::{ChangedFile, Moved, partitions_of};
 use crate::relay::{EffectError, Relay};
 use crate::survey::{Only, Survey};
@@ -24,6 +25,25 @@ pub(super) async fn record(relay: &Relay, moved: &Moved<'_>, partitions: &[Parti
     for partition in partitions {
         let touched = Touched::by_files(relay, moved, partition, partitions, files).await?;
         Pass::run(relay, moved, partition, &touched).await?;
+    }
+    Ok(())
+}
+
+/// Records what one commit has done, after a restore. `moved` has only that commit.
+pub(super) async fn record_lost(
+    relay: &Relay,
+    moved: &Moved<'_>,
+    partitions: &[Partition],
+    files: &[ChangedFile],
+    lost: &LostCommit<'_>,
+) -> Result<(), EffectError> {
+    for partition in partitions {
+        let mut touched = Touched::by_files(relay, moved, partition, partitions, files).await?;
+        // A grant that only sets an expiry changes no file.
+        for expiry in lost.own.iter().filter(|own| own.partition == partition.key).flat_map(|own| &own.restrictions.expiries) {
+            touched.add((expiry.target.clone(), Some(expiry.subject.clone())), Committed { commit: moved.head.to_owned(), author: None });
+        }
+        Box::pin(Pass::run_for_lost(relay, moved, partition, &touched, lost)).await?;
     }
     Ok(())
 }

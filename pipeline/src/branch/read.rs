@@ -16,7 +16,7 @@ use shared::transactions::sweep::note_branch::BranchNote;
 use super::left::Found;
 use super::notes::Evidence;
 use super::stored::{note, position};
-use super::{Moved, late_merges, lost_batches, own, rewrites, values};
+use super::{Moved, late_merges, lost_batches, lost_commits, own, rewrites, values};
 use crate::forge::{Commit, ForgeError, ForgeResult, LISTED_COMMITS_MAX, ProjectRef};
 use crate::relay::{EffectError, Relay};
 
@@ -153,6 +153,9 @@ impl<'r> Reading<'r> {
         Evidence { moved: &moved, recent: &self.recent, answered_at, unlisted_since }.note(relay, &self.unnoted).await?;
         let has_lost = lost_batches::pause_for(relay, &moved).await?;
         Box::pin(late_merges::correct(relay, &moved)).await?;
+        if has_lost {
+            Box::pin(lost_commits::record(relay, &moved, position.read_at, answered_at)).await?;
+        }
         let has_searched = self.search_lost_merges(&moved).await?;
         if !self.omitted.is_empty() {
             tell_of_skipped(&relay.store, project, from, head, &self.omitted.join("; ")).await?;

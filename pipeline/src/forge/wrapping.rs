@@ -30,6 +30,7 @@ macro_rules! wrap_forge {
                 observe(project: &ProjectRef, branch: &str, iid: Option<u64>) -> Option<MrFacts>;
                 objectors(project: &ProjectRef, iid: u64) -> Vec<String>;
                 approvers(project: &ProjectRef, iid: u64) -> Vec<String>;
+                has_opened(project: &ProjectRef, iid: u64) -> bool;
                 activity(project: &ProjectRef, iid: u64) -> Option<String>;
                 update_branch(project: &ProjectRef, iid: u64, head_sha: &str) -> Update;
                 ensure_comment(project: &ProjectRef, iid: u64, comment: &Comment) -> ();

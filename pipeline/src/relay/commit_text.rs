@@ -9,8 +9,8 @@ use shared::read::settle::requesters::{Requested, requested};
 use shared::store::Store;
 
 use super::description::words_of_accesses;
-use super::message;
 use super::open::trailer;
+use super::{message, restrictions};
 
 /// The message, and the facts that the description of the merge request shares with it.
 pub(crate) struct CommitText {
@@ -37,7 +37,8 @@ impl CommitText {
         let mut text = message::text(batch, &requested, &effective, &secrets, usual);
         let title = text.title();
         text.add(&message::requests(&requested));
-        let message = text.ended_by(&trailer(batch.token)) + "\n";
+        let restrictions = restrictions::of_batch(store, &requested, members, &secrets).await?;
+        let message = text.ended_by(&(restrictions.to_trailers() + &trailer(batch.token))) + "\n";
         Ok(Self { title, message, requested, effective, secrets })
     }
 }

@@ -6,6 +6,7 @@ use model::batch_step::BatchStep;
 use model::decide::claim::render::{Members, RenderedFile, render_with_places};
 use model::decide::settle::fit::is_untouched;
 use model::decide::settle::settlement::Head;
+use model::message::restrictions::Restrictions;
 use model::paths::is_generated;
 use model::request::blob_id;
 use shared::StoreError;
@@ -105,7 +106,9 @@ pub(crate) async fn is_as_rendered(relay: &Relay, batch: &Batch, commit: &Commit
     let written = render_with_places(&places, &members, &files, &[String::new()], &batch.secrets).files;
 
     let text = CommitText::of(&relay.store, batch, &members, &files, &written).await?;
-    if !text.message.split_whitespace().eq(commit.message.split_whitespace()) {
+    // A hold may have been released since the commit was made.
+    let [own, found] = [&text.message, &commit.message].map(|message| Restrictions::other_lines(message).flat_map(str::split_whitespace));
+    if !own.eq(found) {
         return Ok(false);
     }
 

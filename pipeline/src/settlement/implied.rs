@@ -106,6 +106,7 @@ async fn record_as_read(store: &Store, batch: &Batch, member: &OperationId, impl
             person: None,
             reason,
             compared: None,
+            landed_at: None,
         };
         // The batch must end in any case. `drift` shows an access that is not recorded.
         match store.run(&transaction).await {

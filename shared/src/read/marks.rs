@@ -32,7 +32,7 @@ macro_rules! select_marks {
                 COALESCE(request.requested_by, proposal.principal) AS principal, \
                 COALESCE(request.subject_id, proposal.subject_id) AS subject_id, COALESCE(request.target_key, proposal.target_key) AS target_key, \
                 COALESCE(request.requester, request.requested_by, '') AS asked_by, COALESCE(request.reason, request.approval_ref) AS reason, \
-                COALESCE(batch.merge_sha, batch.head_sha, batch.start_sha) AS landed_sha, \
+                COALESCE(batch.merge_sha, batch.head_sha, batch.start_sha, IF(request.code = 'adopted', mark.head_sha, NULL)) AS landed_sha, \
                 COALESCE(request.updated_at < CURRENT_TIMESTAMP(6) - INTERVAL 30 DAY, 0) AS is_old, \
                 waiting.id AS waiting_row, waiting.created_at AS waits_since, waiting.rank_at \
             FROM ",

@@ -7,6 +7,7 @@ pub mod record_apply;
 pub mod record_commits;
 pub mod record_found;
 pub mod record_layout;
+pub mod record_lost;
 pub mod record_moves;
 pub mod redirect_change;
 pub mod release_hold;

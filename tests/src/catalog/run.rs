@@ -236,7 +236,8 @@ impl Command {
             }
             Self::RecordCommits => {
                 let earlier = (batch, cast.member.to_string(), 0);
-                let keys = vec![ChangedKey { earlier: earlier.clone(), old_sha: None, old: Kept::Unknown, new: Kept::Unknown }];
+                let keys =
+                    vec![ChangedKey { earlier: earlier.clone(), old_sha: None, old: Kept::Unknown, new: Kept::Unknown, is_hold: false }];
                 let commits = vec![FileCommit { path: "a.yaml".into(), sha: "d".repeat(40), author: None, after: batch, keys }];
                 let read_rows = [earlier].into();
                 spawned(
@@ -251,6 +252,7 @@ impl Command {
                     },
                 )
             }
+            Self::RecordLost => spawned(store, crate::lost::lost_build(operation_of(&own), "default", "uncounted")),
             Self::RecordFound => {
                 let place = serde_json::from_str(r#"{"at": ["tag"], "unset": true}"#).expect("a place");
                 let keys = vec![(place, Kept::Missing, Kept::Missing)];
@@ -444,6 +446,7 @@ fn adoption(own: &str, subject: &str, on: &str) -> Adopt {
         person: None,
         reason: "it was there".into(),
         compared: None,
+        landed_at: None,
     }
 }
 
@@ -470,6 +473,7 @@ fn end_absent(own: &str, cast: &Cast) -> EndAbsent {
         person: None,
         reason: "it is gone".into(),
         compared: None,
+        landed_at: None,
     }
 }
 

@@ -11,6 +11,7 @@ pub mod planning;
 mod proposing;
 mod recording;
 mod releasing;
+mod restoring;
 mod texts;
 
 pub mod costly {
@@ -42,11 +43,11 @@ pub fn job(number: u64, values: &[(&str, &str)]) -> Request {
     Request { subject: subject(&format!("shop:{}", keys.join(","))), sequence: Some(number), order, ..set("shop", values) }
 }
 
-fn by_person(values: &[(&str, &str)]) -> Request {
+pub fn by_person(values: &[(&str, &str)]) -> Request {
     Request { sequence: None, ..job(0, values) }
 }
 
-fn hold(values: &[(&str, &str)]) -> Request {
+pub fn hold(values: &[(&str, &str)]) -> Request {
     let unnumbered = by_person(values);
     Request { order: OrderOptions { hold: true, ..unnumbered.order }, ..unnumbered }
 }

@@ -17,7 +17,7 @@ const PULL: &str = "query Pull($owner: String!, $name: String!, $number: Int!, $
     pullRequest(number: $number) { id number url state isDraft headRefName headRefOid baseRefName author { login } \
     mergeable mergeStateStatus reviewDecision isMergeQueueEnabled isInMergeQueue autoMergeRequest { enabledAt } mergeCommit { oid } \
     commits(last: 1) @include(if: $withChecks) { nodes { commit { oid statusCheckRollup { contexts(first: 100) { ...Contexts } } } } } \
-    viewerCanMergeAsAdmin reviewRequests(first: 1) { totalCount } \
+    viewerCanMergeAsAdmin viewerDidAuthor reviewRequests(first: 1) { totalCount } \
     reviews: latestOpinionatedReviews(first: 100, writersOnly: true) { nodes { state author { login } } } \
     closes: timelineItems(last: 1, itemTypes: [CLOSED_EVENT]) { nodes { ... on ClosedEvent { actor { login } } } } \
     removals: timelineItems(last: 1, itemTypes: [REMOVED_FROM_MERGE_QUEUE_EVENT]) { \
@@ -35,6 +35,8 @@ pub(super) struct Pull {
     pub head_ref_oid: String,
     pub base_ref_name: String,
     author: Option<Actor>,
+    #[serde(default)]
+    pub viewer_did_author: bool,
     mergeable: String,
     merge_state_status: String,
     review_decision: Option<String>,

@@ -96,6 +96,11 @@ impl Repository<'_> {
         }
     }
 
+    pub async fn has_opened(&self, iid: u64) -> ForgeResult<bool> {
+        let author = self.must_read(iid).await?.author.map(|user| user.id);
+        Ok(author == Some(self.our_user().await?))
+    }
+
     pub async fn activity(&self, iid: u64) -> ForgeResult<Option<String>> {
         let found = self.must_read(iid).await?;
         Ok(Some(json!([found.updated_at, found.state, found.sha, found.mergeability(), found.pipeline(), found.is_armed()]).to_string()))

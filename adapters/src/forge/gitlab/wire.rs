@@ -91,6 +91,7 @@ pub(super) struct MergeRequest {
     pub target_project_id: Option<u64>,
     pub sha: Option<String>,
     pub merge_when_pipeline_succeeds: Option<bool>,
+    pub author: Option<User>,
     pub closed_by: Option<User>,
     pub head_pipeline: Option<Pipeline>,
     /// Since 15.6.

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 /// The actions that audit records have.
-pub const ACTIONS: [&str; 51] = [
+pub const ACTIONS: [&str; 52] = [
     "abort",
     "accept",
     "admit",
@@ -16,6 +16,7 @@ pub const ACTIONS: [&str; 51] = [
     "begin_removal",
     "bind",
     "break_glass",
+    "catch_up",
     "close_failed",
     "commits_skipped",
     "deny",

@@ -152,6 +152,9 @@ pub struct Resumed {
     /// Only if the pipeline has failed for everybody.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub failed_changes: Vec<crate::FailedChange>,
+    /// Only after a restore: the expiries, holds and build numbers that Muster could not record, one sentence each.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub unrestored: Vec<String>,
 }
 
 #[derive(Debug, Default, Serialize, Deserialize)]

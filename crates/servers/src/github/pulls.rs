@@ -93,7 +93,7 @@ impl World {
             .collect();
         Ok(json!({
             "id": (at + 1).to_string(), "number": at + 1, "url": self.listed(at)["url"], "state": state, "isDraft": false,
-            "headRefName": pull.branch, "headRefOid": pull.head, "baseRefName": pull.base, "author": { "login": BOT },
+            "headRefName": pull.branch, "headRefOid": pull.head, "baseRefName": pull.base, "author": { "login": BOT }, "viewerDidAuthor": true,
             "mergeable": mergeable, "mergeStateStatus": status, "reviewDecision": null, "viewerCanMergeAsAdmin": self.is_admin,
             "isMergeQueueEnabled": self.has_queue(&pull.base), "isInMergeQueue": pull.is_queued,
             "autoMergeRequest": pull.is_armed.then(|| json!({ "enabledAt": SOME_TIME })),

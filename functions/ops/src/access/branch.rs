@@ -168,7 +168,7 @@ impl Scope {
     }
 
     pub fn recorder<'r>(&'r self, relay: &'r Relay, command: &'r Command) -> Recorder<'r> {
-        Recorder { store: &relay.store, partition: &self.partition, places: &self.places, command, compared: None }
+        Recorder { store: &relay.store, partition: &self.partition, places: &self.places, command, compared: None, landed_at: None }
     }
 
     pub async fn targets(&self, relay: &Relay) -> Result<Targets, StoreError> {

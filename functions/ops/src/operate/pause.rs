@@ -6,7 +6,9 @@ use api::ops::rounds::{PausedAll, Pauses, Resumed, ResumedAll, StillRunning};
 use api::ops::{Changed, NoMore, Outcome, texts};
 use model::ids::PartitionKey;
 use model::moment::Moment;
-use pipeline::relay::Relay;
+use pipeline::branch::{self, lost_batches};
+use pipeline::forge::ProjectRef;
+use pipeline::relay::{EffectError, Relay};
 use serde::Deserialize;
 use serde_json::Value;
 use shared::read::claim::failures::failed_changes;
@@ -15,8 +17,9 @@ use shared::read::siblings;
 use shared::transactions::command::{Command, CommandOutcome};
 use shared::transactions::operate::pause::{Pause, Rounds};
 
-use crate::answer::{Answered, OpsAnswer};
+use crate::answer::{Answered, Halt, OpsAnswer};
 use crate::checks::audit::rewritten;
+use crate::checks::unrestored;
 use crate::event::{Event, valid, wrong};
 
 const STRICTER_STAYS: &str = "the partitions in `stricter` keep an earlier pause, which lasts longer or also stops revokes; to replace an \
@@ -117,16 +120,36 @@ pub async fn resume(relay: &Relay, mut event: Event) -> Answered {
     }
     let (command, order) = event.signed::<orders::Resume>()?;
     let partition = valid("partition", PartitionKey::parse(order.partition))?;
+    let mut others = partitions(&relay.store).await?;
+    let unrestored = match others.iter().find(|own| own.key == partition && lost_batches::has_paused(own)) {
+        Some(own) => Box::pin(record_lost_commits(relay, own)).await?,
+        None => Vec::new(),
+    };
     // This comes first, so that an audit between the two steps does not pause the partition again.
     let accepted_batches = rewritten::accept(relay, &command, &partition).await?;
-    let mut others = partitions(&relay.store).await?;
     let failed_changes = match others.iter().find(|own| own.key == partition).and_then(|own| own.outage.as_ref()) {
         Some(outage) => failed_changes(&relay.store, &partition, outage.since).await?,
         None => Vec::new(),
     };
     others.retain(|one| one.key != partition && !one.settings.closed && is_paused(one));
     let answer = run(relay, Pause { partition, rounds: Rounds::Resumed, command }).await?;
-    Ok(answer.and(&Resumed { accepted_batches, failed_changes, still_paused: texts(others.iter().map(|one| &one.key)) }))
+    Ok(answer.and(&Resumed { accepted_batches, failed_changes, unrestored, still_paused: texts(others.iter().map(|one| &one.key)) }))
+}
+
+/// Without the lost commits, a round would ignore their holds and build numbers. Returns what Muster could not record.
+async fn record_lost_commits(relay: &Relay, partition: &Partition) -> Answered<Vec<String>> {
+    let project = ProjectRef::of(&partition.settings);
+    let lost = async {
+        branch::head(relay, &project).await?;
+        lost_batches::list(relay, partition).await
+    };
+    match lost.await {
+        Ok(lost) => Ok(unrestored::in_words(&relay.store, partition, &lost).await?),
+        Err(EffectError::Store(error)) => Err(error.into()),
+        Err(EffectError::Forge(error)) => Err(Halt::refused(format!(
+            "Muster must first record the commits that the database has lost, and could not finish: {error}. Resume again later"
+        ))),
+    }
 }
 
 fn is_paused(partition: &Partition) -> bool {

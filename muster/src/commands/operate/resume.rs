@@ -39,6 +39,9 @@ pub async fn resume(client: &Client, resume: Resume, screen: &Screen) -> Done {
         for change in &answer.more.failed_changes {
             screen.say(&format!("{} stays FAILED. Run its job again, or: {}", change.subject_id, change.command));
         }
+        for gap in &answer.more.unrestored {
+            screen.say(&format!("Check this: {gap}."));
+        }
         for other in &answer.more.still_paused {
             screen.say(&format!("`{other}` is still paused. `muster resume{} -m REASON` ends that pause.", partition_option(other)));
         }

@@ -3,6 +3,8 @@
 //! A reader notes its head, reads the database, and then asks the forge whether that is still the head. So no newer merge is in what it
 //! has read. Its writes fail if another reader has noted another head since, so an older head is never written after a newer one.
 
+mod lost;
+
 use std::collections::BTreeSet;
 
 use model::ids::{Principal, TargetKey};
@@ -107,7 +109,7 @@ impl<'p> Pass<'p> {
         self.add_commits(&mut findings);
 
         let command = Command::new("adopt", Principal::branch(), format!("found on the target branch at commit {head}"));
-        let recorder = Recorder { store, partition, places, command: &command, compared: Some(compared.clone()) };
+        let recorder = Recorder { store, partition, places, command: &command, compared: Some(compared.clone()), landed_at: None };
         let mut pending = Box::pin(Pending::find(&recorder, at, moved, &part, &findings)).await?;
         postponed::take_own_work(store, moved, partition, places, &mut findings).await?;
 

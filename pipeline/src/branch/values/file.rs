@@ -195,7 +195,7 @@ impl<'f> KnownFile<'f> {
 }
 
 fn changed(key: &Landed, old_sha: Option<String>, old: Kept, new: Kept) -> ChangedKey {
-    ChangedKey { earlier: (key.batch_id, key.entry.clone(), key.number), old_sha, old, new }
+    ChangedKey { earlier: (key.batch_id, key.entry.clone(), key.number), old_sha, old, new, is_hold: false }
 }
 
 /// Whether the commit brings the batch of this row to the branch.

@@ -24,6 +24,7 @@ pub struct Requested {
     /// Such as `2027-01-31 09:00`, in UTC.
     #[mysql(deserialize_with = "to_the_minute")]
     pub ends_at: Option<String>,
+    pub expires_at: Option<Moment>,
     pub approval_ref: Option<String>,
     pub reason: Option<String>,
     /// The person behind `requested_by`.
@@ -50,7 +51,7 @@ impl Requested {
 
 const LIST_REQUESTED: &str = sql!(
     "/* batch.list_requested_not_expelled */ SELECT o.operation_id, o.action, o.changes, o.subject_id, o.target_key, o.requested_by, \
-           o.expires_at AS ends_at, o.approval_ref, o.reason, o.requester, o.clearance \
+           o.expires_at AS ends_at, o.expires_at, o.approval_ref, o.reason, o.requester, o.clearance \
     FROM merge_batch_member m JOIN operation o ON o.operation_id = m.operation_id \
     WHERE m.batch_id = ? AND (m.outcome IS NULL OR m.outcome <> {MemberOutcome::Expelled}) ORDER BY m.position"
 );

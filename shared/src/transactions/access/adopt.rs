@@ -67,6 +67,8 @@ pub struct Adopt {
     pub reason: String,
     /// `None`: it is not the reader of the branch that asks.
     pub compared: Option<ComparedHead>,
+    /// Only after a restore: since when the branch has these accesses.
+    pub landed_at: Option<Moment>,
 }
 
 outcomes! {
@@ -96,13 +98,14 @@ const INSERT_OPERATIONS: &str = sql!(
     "/* adopt.insert_operations */ \
     INSERT INTO operation (operation_id, partition_key, subject_id, target_key, action, status, requested_by, requester, expires_at, code, \
         settled_at, changes) \
-    VALUES (?, ?, ?, ?, {Action::Grant}, {OperationStatus::Merged}, ?, ?, ?, 'adopted', CURRENT_TIMESTAMP(6), ?)"
+    VALUES (?, ?, ?, ?, {Action::Grant}, {OperationStatus::Merged}, ?, ?, ?, 'adopted', \
+        COALESCE(?, CURRENT_TIMESTAMP(6)), ?)"
 );
 
 const INSERT_BINDINGS: &str = sql!(
     "/* adopt.insert_absent_bindings */ \
-    INSERT INTO binding (subject_id, target_key, status, operation_id, granted_by_operation_id, expires_at) \
-    VALUES (?, ?, {AccessStatus::Active}, ?, ?, ?)"
+    INSERT INTO binding (subject_id, target_key, status, operation_id, granted_by_operation_id, expires_at, created_at) \
+    VALUES (?, ?, {AccessStatus::Active}, ?, ?, ?, COALESCE(?, CURRENT_TIMESTAMP(6)))"
 );
 
 const TAKE_ENDED_BINDING: &str = sql!(
@@ -122,8 +125,8 @@ const CARRY_REVIEW_TIME: &str =
     "/* adopt.carry_review_time */ UPDATE binding SET confirmed_at = ?, version = version + 1 WHERE subject_id = ? AND target_key = ?";
 
 const INSERT_HISTORY: &str = sql!(
-    "/* adopt.insert_binding_history */ INSERT INTO binding_history (subject_id, target_key, operation_id, from_status, to_status, actor) \
-    VALUES (?, ?, ?, ?, {AccessStatus::Active}, ?)"
+    "/* adopt.insert_binding_history */ INSERT INTO binding_history (subject_id, target_key, operation_id, from_status, to_status, actor, at) \
+    VALUES (?, ?, ?, ?, {AccessStatus::Active}, ?, COALESCE(?, CURRENT_TIMESTAMP(6)))"
 );
 
 /// An operator's statement that the access is on the target branch.
@@ -205,6 +208,7 @@ impl Adopt {
     fn rows(&self, targets: &Targets, stored: &Stored) -> Result<Vec<Statement>, StoreError> {
         let partition = &self.partition;
         let actor = &self.actor;
+        let landed_at = self.landed_at;
         let mut accesses: Vec<&Present> = self.accesses.iter().collect();
         accesses.sort_by_key(|one| (&one.subject, &one.target));
         let mut contents: Vec<Params> = Vec::new();
@@ -216,10 +220,10 @@ impl Adopt {
         }
         let expires_at = |one: &Present| one.expires_at.map(Moment::to_sql);
         let operation = |one: &&Present| {
-            (&one.operation, partition, &one.subject, &one.target, actor, &self.person, expires_at(one), one.changes()).into()
+            (&one.operation, partition, &one.subject, &one.target, actor, &self.person, expires_at(one), landed_at, one.changes()).into()
         };
         let absent = |one: &&&Present| one.from.is_none();
-        let binding = |one: &&Present| (&one.subject, &one.target, &one.operation, &one.operation, expires_at(one)).into();
+        let binding = |one: &&Present| (&one.subject, &one.target, &one.operation, &one.operation, expires_at(one), landed_at).into();
         let mut rows = Vec::from_iter(self.compared.as_ref().map(ComparedHead::guard));
         rows.extend(insert(INSERT_CONTENTS, contents));
         rows.extend(insert(INSERT_PATHS, paths));
@@ -237,7 +241,7 @@ impl Adopt {
             }
         }
         let from = |one: &Present| one.from.as_ref().map(|from| from.status);
-        let history = |one: &&Present| (&one.subject, &one.target, &one.operation, from(one), actor).into();
+        let history = |one: &&Present| (&one.subject, &one.target, &one.operation, from(one), actor, landed_at).into();
         rows.extend(insert(INSERT_HISTORY, accesses.iter().map(history)));
         let record = |one: &&Present| (format!("adopt:{}", one.operation), actor, &self.reason, partition, &one.operation).into();
         rows.extend(insert(INSERT_RECORDS, accesses.iter().map(record)));

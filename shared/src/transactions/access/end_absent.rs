@@ -6,6 +6,7 @@
 //! Locks, in house order: position, new requests, accesses, histories, outbox, targets.
 
 use model::ids::{OperationId, PartitionKey, Principal, SubjectId, TargetKey};
+use model::moment::Moment;
 use model::state::{AccessStatus, Action, OperationStatus};
 use serde_json::json;
 
@@ -43,6 +44,8 @@ pub struct EndAbsent {
     pub reason: String,
     /// `None`: it is not the reader of the branch that asks.
     pub compared: Option<ComparedHead>,
+    /// Only after a restore: since when the branch lacks these accesses.
+    pub landed_at: Option<Moment>,
 }
 
 outcomes! {
@@ -78,12 +81,12 @@ const INSERT_OPERATIONS: &str = sql!(
     "/* end_absent.insert_operations */ \
     INSERT INTO operation (operation_id, partition_key, subject_id, target_key, action, status, requested_by, requester, reason, code, \
         settled_at) \
-    VALUES (?, ?, ?, ?, {Action::Revoke}, {OperationStatus::Merged}, ?, ?, ?, 'absent', CURRENT_TIMESTAMP(6))"
+    VALUES (?, ?, ?, ?, {Action::Revoke}, {OperationStatus::Merged}, ?, ?, ?, 'absent', COALESCE(?, CURRENT_TIMESTAMP(6)))"
 );
 
 const INSERT_HISTORY: &str = "/* end_absent.insert_binding_history */ \
-    INSERT INTO binding_history (subject_id, target_key, operation_id, from_status, to_status, actor) \
-    VALUES (?, ?, ?, ?, ?, ?)";
+    INSERT INTO binding_history (subject_id, target_key, operation_id, from_status, to_status, actor, at) \
+    VALUES (?, ?, ?, ?, ?, ?, COALESCE(?, CURRENT_TIMESTAMP(6)))";
 
 /// An operator's statement that the target branch has the result of the revoke.
 const INSERT_RECORDS: &str = "/* end_absent.insert_records */ \
@@ -134,15 +137,20 @@ impl EndAbsent {
         let partition = &self.partition;
         let actor = &self.actor;
         let reason = &self.reason;
+        let landed_at = self.landed_at;
         let (from, to) = statuses();
         let mut rows = Vec::from_iter(self.compared.as_ref().map(ComparedHead::guard));
         let all = || ending.iter().map(|(one, _)| *one);
-        let operation = |one: &Absent| (&one.operation, partition, &one.subject, &one.target, actor, &self.person, reason).into();
+        let operation =
+            |one: &Absent| (&one.operation, partition, &one.subject, &one.target, actor, &self.person, reason, landed_at).into();
         rows.extend(insert(INSERT_OPERATIONS, all().map(operation)));
         for (one, version) in ending {
             rows.extend(guarded(CLOSE_READ_BINDING, (to, &one.operation, &one.subject, &one.target, version)));
         }
-        rows.extend(insert(INSERT_HISTORY, all().map(|one| (&one.subject, &one.target, &one.operation, from, to, actor).into())));
+        rows.extend(insert(
+            INSERT_HISTORY,
+            all().map(|one| (&one.subject, &one.target, &one.operation, from, to, actor, landed_at).into()),
+        ));
         let record = |one: &Absent| (format!("absent:{}", one.operation), actor, reason, partition, &one.operation).into();
         rows.extend(insert(INSERT_RECORDS, all().map(record)));
         rows.extend(insert_edits(all().filter_map(|one| Some((&one.operation, &one.target, one.by_hand.as_ref()?)))));

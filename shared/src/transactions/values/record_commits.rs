@@ -47,6 +47,8 @@ pub struct ChangedKey {
     pub old_sha: Option<String>,
     pub old: Kept,
     pub new: Kept,
+    /// Only in a commit of Muster that the database had lost.
+    pub is_hold: bool,
 }
 
 outcomes! {
@@ -69,10 +71,11 @@ const INSERT_VALUES: &str = sql!(
     INSERT INTO value_change (batch_id, operation_id, number, path, partition_key, target_key, key_name, place, left_on, old_value, new_value, \
         is_hold, old_sha, commit_sha, author, seen_at) \
     SELECT ?, ?, listed.number, earlier.path, earlier.partition_key, earlier.target_key, earlier.key_name, earlier.place, earlier.left_on, \
-        NULLIF(listed.old_value, 'null'), NULLIF(listed.new_value, 'null'), 0, NULLIF(listed.old_sha, ''), ?, LEFT(?, 200), \
+        NULLIF(listed.old_value, 'null'), NULLIF(listed.new_value, 'null'), listed.is_hold, NULLIF(listed.old_sha, ''), ?, LEFT(?, 200), \
         COALESCE(CAST(? AS DATETIME(6)), CURRENT_TIMESTAMP(6)) \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (number INT UNSIGNED PATH '$.number', batch_id BIGINT UNSIGNED PATH '$.batch', \
         operation_id {UUID} PATH '$.id', earlier_number INT UNSIGNED PATH '$.earlier_number', old_sha {KEY} PATH '$.old_sha', \
+        is_hold TINYINT PATH '$.is_hold', \
         old_value TEXT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.old', \
         new_value TEXT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.new')) AS listed \
     STRAIGHT_JOIN value_change earlier FORCE INDEX (PRIMARY) \
@@ -127,7 +130,7 @@ fn row_of(number: usize, key: &ChangedKey) -> Value {
     let (batch, id, earlier_number) = &key.earlier;
     json!({
         "number": number, "batch": batch.0, "id": id, "earlier_number": earlier_number,
-        "old_sha": key.old_sha.as_deref().unwrap_or_default(),
+        "old_sha": key.old_sha.as_deref().unwrap_or_default(), "is_hold": u8::from(key.is_hold),
         "old": json!(key.old).to_string(), "new": json!(key.new).to_string(),
     })
 }

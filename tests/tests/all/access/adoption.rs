@@ -27,6 +27,7 @@ fn adoption(from: Option<AccessState>) -> Adopt {
         person: None,
         reason: "it was there".into(),
         compared: None,
+        landed_at: None,
     }
 }
 

@@ -3,6 +3,7 @@
 use std::time::Instant;
 
 use api::ops::checks::Check;
+use model::message::restrictions::Restrictions;
 use model::state::Action;
 use pipeline::branch::lost_batches::{self, LostBatch};
 use pipeline::relay::{EffectError, Relay};
@@ -11,6 +12,7 @@ use shared::read::admit::rewritten::{MergedRequest, cure, merged_requests, unacc
 use shared::read::partitions::Partition;
 
 use crate::checks::audit::rewritten::is_restored;
+use crate::checks::unrestored;
 
 /// Batches of one partition, and lines of one commit, that an answer shows.
 const BATCHES_MAX: usize = 100;
@@ -41,6 +43,10 @@ pub(super) async fn examine(relay: &Relay, partition: &Partition, stop_at: Insta
     for batch in lost.iter().take(BATCHES_MAX).rev() {
         checks.push(Check::failed(&name, format!("the database has lost commit {}: {}", batch.commit.id, work_of(batch)), &todo));
     }
+    if lost_batches::has_paused(partition) {
+        let gaps = unrestored::in_words(&relay.store, partition, &lost).await?;
+        checks.extend(gaps.into_iter().map(|gap| Check::failed(&name, gap, &todo)));
+    }
     Ok(checks)
 }
 
@@ -48,7 +54,7 @@ pub(super) async fn examine(relay: &Relay, partition: &Partition, stop_at: Insta
 fn work_of(batch: &LostBatch) -> String {
     let is_id =
         |line: &str| line.starts_with(pipeline::forge::trailer::REQUEST_LINE) || line.starts_with(pipeline::forge::trailer::TRAILER);
-    let lines = batch.commit.message.lines().map(|line| line.trim().trim_start_matches("- ").trim_end_matches(':'));
+    let lines = Restrictions::other_lines(&batch.commit.message).map(|line| line.trim().trim_start_matches("- ").trim_end_matches(':'));
     lines.filter(|line| !line.is_empty() && !is_id(line)).take(LINES_MAX).collect::<Vec<_>>().join("; ")
 }
 

@@ -1,6 +1,8 @@
 //! Muster runs on an old copy of its database, or beside another installation.
 
+mod accesses;
 mod quick;
+mod values;
 
 use muster_tests::journey::Journey;
 use muster_tests::*;
@@ -44,6 +46,33 @@ async fn lost(journey: &Journey) -> Vec<String> {
     let answer = order(journey, "doctor", json!({})).await;
     let checks = answer["doctor"]["checks"].as_array().expect("checks").iter().filter(|check| check["name"] == "restore.default");
     checks.map(|check| check["problem"].as_str().expect("a text").to_owned()).collect()
+}
+
+/// Returns what Muster could not record.
+async fn resume(journey: &Journey) -> Vec<String> {
+    let answer = order(journey, "resume", json!({ "partition": "default" })).await;
+    assert_eq!(answer["outcome"], "done", "{answer}");
+    serde_json::from_value(answer["unrestored"].clone()).unwrap_or_default()
+}
+
+/// Muster starts on the copy, and sweeps once.
+async fn restore(journey: Journey, copy: World) -> Journey {
+    let journey = with_database(journey, copy).0;
+    journey.sweep().await;
+    assert_eq!(pauses(&journey).await, 1);
+    journey
+}
+
+async fn land(journey: &Journey, request: model::request::Request) -> model::ids::OperationId {
+    let operation = journey.world.admitted(request).await;
+    finish(journey).await;
+    assert_eq!(journey.status_of(&operation).await, "MERGED");
+    operation
+}
+
+/// Of the commit that Muster has made last.
+fn last_message(journey: &Journey) -> String {
+    journey.forge.git(&["log", "-1", "--no-merges", "--format=%B", "main"]).expect("a commit")
 }
 
 async fn pauses(journey: &Journey) -> u64 {

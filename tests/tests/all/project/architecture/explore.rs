@@ -192,6 +192,7 @@ impl Scene<'_> {
                 self.admit(admit(request(&body))).await;
             }
             (Step::Adopt, ..) => self.adopt(&target).await,
+            (Step::RecordLost, ..) => drop(self.run(&lost::lost_build(OperationId::new(), &format!("p{}", self.number), &target)).await),
             (Step::DropAccess, ..) => self.drop_access().await,
             (Step::EndAbsent, Some(grant), _) => self.end_absent(&target, grant).await,
             (Step::RevokeExpired, ..) => {
@@ -272,6 +273,7 @@ impl Scene<'_> {
             person: None,
             reason: "it was there".into(),
             compared: None,
+            landed_at: None,
         };
         if self.run(&transaction).await == AdoptOutcome::Adopted {
             self.operation = Some(operation);
@@ -294,6 +296,7 @@ impl Scene<'_> {
             person: None,
             reason: "gone".into(),
             compared: None,
+            landed_at: None,
         };
         if let EndAbsentOutcome::Ended { mut revokes } = self.run(&transaction).await {
             self.operation = revokes.pop().or(self.operation.take());

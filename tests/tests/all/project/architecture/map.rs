@@ -24,6 +24,8 @@ pub enum Step {
     Adopt,
     /// An operator ends an access that the branch does not have.
     EndAbsent,
+    /// A restored database learns of a merged change.
+    RecordLost,
     DropAccess,
     /// By Muster itself, because the access has expired.
     RevokeExpired,
@@ -84,6 +86,7 @@ pub fn courses_of_two_requests() -> Vec<Vec<Step>> {
     ]);
     all.push(vec![Grant, Claim, Succeed, Step::EndAbsent, Grant]);
     all.push(vec![Grant, Claim, Succeed, Step::DropAccess]);
+    all.push(vec![Step::RecordLost]);
     all.extend([vec![Grant, Revoke], vec![Grant, Claim, Revoke, Succeed], vec![Grant, Claim, Revoke, Withdraw, Succeed]]);
     for cause in [FailCause::Content, FailCause::Infrastructure, FailCause::Rejected] {
         all.push(vec![Grant, Claim, Revoke, BeginFail(cause), Fail, ReconcileLateMerge]);

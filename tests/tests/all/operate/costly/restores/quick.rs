@@ -17,6 +17,8 @@ async fn no_older_build_lands_after_a_restore_until_an_operator_resumes() {
     assert_eq!((pauses(&journey).await, lost(&journey).await.len()), (1, 2), "an audit neither pauses again nor accepts");
 
     order(&journey, "resume", json!({ "partition": "default" })).await;
+    finish(&journey).await;
+    assert!(end_of(&journey, &older).await.contains("late_sequence"), "the lost commit has the number 60");
     deploy(&journey, 61).await;
     assert_eq!((pauses(&journey).await, lost(&journey).await), (1, Vec::new()));
     journey.world.assert_invariants().await;

@@ -140,7 +140,13 @@ async fn a_slower_reader_records_nothing() {
         (head.as_str(), "b", RecordCommitsOutcome::Recorded),
         (head.as_str(), "c", RecordCommitsOutcome::Preempted),
     ] {
-        let key = ChangedKey { earlier: rows[0].id(), old_sha: None, old: Kept::Value(json!("v41")), new: Kept::Value(json!(sha)) };
+        let key = ChangedKey {
+            earlier: rows[0].id(),
+            old_sha: None,
+            old: Kept::Value(json!("v41")),
+            new: Kept::Value(json!(sha)),
+            is_hold: false,
+        };
         let transaction = RecordCommits {
             seen_at: None,
             project: "acme/access".into(),

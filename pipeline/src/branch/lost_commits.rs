@@ -1,0 +1,210 @@
+//! Records the commits that a restored database has not seen, one after the other and each with its own time.
+//!
+//! This happens before the position moves. Each step can be repeated, and the audit log says which commits are done.
+
+mod own_commit;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use deploys::recording::in_base;
+use model::decide::values::Kept;
+use model::decide::values::order::{Mark, Stage};
+use model::ids::{OperationId, Principal};
+use model::message::restrictions::{Expiry, MarkedFile};
+use model::moment::Moment;
+use model::paths::is_allowed;
+use shared::StoreError;
+use shared::read::access::recorded::Key;
+use shared::read::marks;
+use shared::read::partitions::Partition;
+use shared::store::Store;
+use shared::transactions::admit::withdraw::{WaitingEnd, Withdraw};
+use shared::transactions::values::record_lost::{self, RecordLost, RecordLostOutcome};
+use shared::transactions::values::release_hold::ReleaseHold;
+
+use self::own_commit::OwnCommit;
+use super::line::Line;
+use super::moves::PATH_BYTES_MAX;
+use super::{ChangedFile, Moved, accesses, may_last, partitions_of, values};
+use crate::forge::{Commit, FileDifference, ForgeError};
+use crate::past::Contents;
+use crate::relay::{EffectError, Relay};
+
+/// A commit that was the head of the branch.
+pub(super) struct LostCommit<'l> {
+    pub commit: &'l Commit,
+    /// The head before it.
+    pub before: &'l str,
+    pub landed_at: Moment,
+    /// `None`: the forge does not show that it brings a batch of Muster.
+    pub own: Option<OwnCommit>,
+}
+
+impl LostCommit<'_> {
+    pub fn expiry_of(&self, (subject, target): &Key) -> Option<&Expiry> {
+        self.own.as_ref()?.restrictions.expiry_of(subject, target)
+    }
+}
+
+/// The commits came after `read_at`, and before `now`.
+pub(super) async fn record(relay: &Relay, moved: &Moved<'_>, read_at: Moment, now: Moment) -> Result<(), EffectError> {
+    let partitions = partitions_of(&relay.store, moved.project).await?;
+    let line = Line::of(moved);
+    let mut step = Moved { commits: moved.commits.clone(), batches: moved.batches.clone(), own: moved.own.clone(), ..*moved };
+    let mut landed_at = if moved.from.is_some() { read_at } else { Moment::EPOCH };
+
+    for (number, commit) in line.newest_first().into_iter().rev().enumerate() {
+        // A date has whole seconds, and a person's clock can be wrong.
+        landed_at = landed_at.plus_us(1).max(commit.committed_at.filter(|date| *date <= now).unwrap_or(Moment::EPOCH));
+        if moved.batch_of(&commit.id).is_some() || record_lost::command(&commit.id).is_recorded(&relay.store).await? {
+            continue;
+        }
+
+        let lost = LostCommit { commit, before: line.id(number), landed_at, own: None };
+        step.from = Some(lost.before);
+        step.head = &commit.id;
+        match Box::pin(record_one(relay, &step, moved.from, &partitions, lost)).await {
+            // After a few other errors, the position would move past the commits.
+            Err(EffectError::Forge(error)) if may_last(&error) => return Err(unfinished(commit, &error.to_string())),
+            result => result?,
+        }
+    }
+    Ok(())
+}
+
+fn unfinished(commit: &Commit, cause: &str) -> EffectError {
+    ForgeError::Busy { detail: format!("commit {:.8} is not recorded yet: {cause}", commit.id) }.into()
+}
+
+async fn record_one(
+    relay: &Relay,
+    step: &Moved<'_>,
+    position: Option<&str>,
+    partitions: &[Partition],
+    mut lost: LostCommit<'_>,
+) -> Result<(), EffectError> {
+    let store = &relay.store;
+    lost.own = own_commit::find(relay, step, partitions, lost.commit, lost.before).await?;
+
+    // Without a complete list, the commits of others may be older than the backup.
+    if lost.own.is_some() || step.is_complete {
+        match Box::pin(record_files(relay, step, position, partitions, &lost)).await {
+            // The forge will never give these files. The comparison with the head then finds edits by hand.
+            Err(EffectError::Forge(error @ (ForgeError::NotFound { .. } | ForgeError::Refused { .. }))) => {
+                let skipped = format!("the files of this commit ({error})");
+                super::read::tell_of_skipped(store, step.project, step.from, step.head, &skipped).await?;
+            }
+            result => result?,
+        }
+    }
+
+    let is_its_partition = |partition: &&Partition| lost.own.as_ref().is_none_or(|own| own.partition == partition.key);
+    let Some(partition) = partitions.iter().find(is_its_partition) else { return Ok(()) };
+    let named = lost.own.iter().flat_map(|own| &own.restrictions.files);
+    let allowed = named.filter(|file| file.path.len() <= PATH_BYTES_MAX && is_allowed(&file.path, &partition.settings.allowed_prefixes));
+    let each_once: BTreeMap<_, _> = allowed.map(|file| ((&file.request, &file.path), file)).collect();
+    let files = replace_known_requests(store, each_once.into_values().cloned().collect()).await?;
+
+    let transaction = RecordLost { partition: partition.key.clone(), commit: lost.commit.id.clone(), landed_at: lost.landed_at, files };
+    if store.run(&transaction).await? == RecordLostOutcome::Recorded || record_lost::command(step.head).is_recorded(store).await? {
+        return Ok(());
+    }
+    Err(unfinished(lost.commit, "another change of its files came first"))
+}
+
+async fn record_files(
+    relay: &Relay,
+    step: &Moved<'_>,
+    position: Option<&str>,
+    partitions: &[Partition],
+    lost: &LostCommit<'_>,
+) -> Result<(), EffectError> {
+    let mut differences = relay.forge.changed_files(step.project, lost.before, step.head).await?;
+    // The steps after the move of the position find moved files. Here, a move would look like a removal.
+    let may_move = differences.iter().any(|file| file.before.is_none()) && differences.iter().any(|file| file.after.is_none());
+    if may_move && lost.own.is_none() {
+        return Ok(());
+    }
+    differences.retain(|file| file.path.len() <= PATH_BYTES_MAX);
+
+    let paths: BTreeSet<&str> = differences.iter().map(|file| file.path.as_str()).collect();
+    if let Some(position) = position {
+        Box::pin(values::record_lost(relay, step, position, partitions, &paths, lost)).await?;
+    }
+    Box::pin(end_passed_holds(relay, step, partitions, &paths, lost)).await?;
+
+    let changed = |file: &FileDifference| ChangedFile {
+        path: file.path.clone(),
+        blob_id: file.after.clone(),
+        earlier_blob_id: file.before.clone(),
+        commit: step.head.to_owned(),
+        author: Some(lost.commit.author.clone()),
+    };
+    let files: Vec<ChangedFile> = differences.iter().map(changed).collect();
+    Box::pin(accesses::record_lost(relay, step, partitions, &files, lost)).await
+}
+
+/// Muster changes a held value only for another hold. So if its commit has changed one without a hold, a person had released that value.
+async fn end_passed_holds(
+    relay: &Relay,
+    step: &Moved<'_>,
+    partitions: &[Partition],
+    paths: &BTreeSet<&str>,
+    lost: &LostCommit<'_>,
+) -> Result<(), EffectError> {
+    let store = &relay.store;
+    let Some(own) = lost.own.as_ref().filter(|own| own.is_alone && own.restrictions.omitted == 0) else { return Ok(()) };
+    let Some(partition) = partitions.iter().find(|partition| partition.key == own.partition) else { return Ok(()) };
+    let places = partition.settings.places();
+
+    let mut holds = marks::of_paths(store, paths).await?;
+    let has_new_hold =
+        |hold: &Mark| hold.each_place().any(|place| own.restrictions.change_of(&hold.path, place).is_some_and(|new| new.holds));
+    // Grants and revokes ignore holds.
+    holds.retain(|hold| {
+        hold.holds && hold.stage() == Stage::Landed && hold.partition_key == own.partition && !places.is_source(&hold.path, None)
+    });
+    holds.retain(|hold| !has_new_hold(hold));
+    // If another reader has finished this commit, these holds may be those of later ones.
+    let command = record_lost::command(step.head);
+    if holds.is_empty() || command.is_recorded(store).await? {
+        return Ok(());
+    }
+
+    let mut contents = Contents::new(&*relay.forge, step.project);
+    let held: Vec<String> = holds.iter().map(|hold| hold.path.clone()).collect();
+    contents.read_texts(lost.before, &held).await?;
+    contents.read_texts(step.head, &held).await?;
+    for hold in holds {
+        let is_passed = hold.places.as_ref().is_none_or(|keys| {
+            let read = |commit: &str| {
+                in_base(&places, &contents.as_base(commit, &hold.path), &hold.path, &Vec::from_iter(keys), &partition.settings.secrets)
+            };
+            let is_key = |place: &edits::Edit| place.action == edits::Action::Unset;
+            let mut sides = keys.iter().zip(read(lost.before).into_iter().zip(read(step.head)));
+            sides.any(|(place, (old, new))| is_key(place) && old != Kept::Unknown && new != Kept::Unknown && old != new)
+        });
+        if is_passed {
+            store
+                .run(&ReleaseHold { operation: hold.operation_id, actor: Principal::branch(), reason: Some(command.reason.clone()) })
+                .await?;
+        }
+    }
+    Ok(())
+}
+
+/// A request that waits in the backup has landed since. It is withdrawn, and its record gets a new id.
+async fn replace_known_requests(store: &Store, mut files: Vec<MarkedFile>) -> Result<Vec<MarkedFile>, StoreError> {
+    let requests: BTreeSet<OperationId> = files.iter().map(|file| file.request.clone()).collect();
+    for request in requests {
+        if marks::admitted_at(store, &request).await?.is_none() {
+            continue;
+        }
+        let _ = store.run(&Withdraw { operation: request.clone(), actor: Principal::branch(), ending: WaitingEnd::Withdrawn }).await?;
+        let new = OperationId::new();
+        for file in files.iter_mut().filter(|file| file.request == request) {
+            file.request = new.clone();
+        }
+    }
+    Ok(files)
+}
