@@ -5309,6 +5309,20 @@
   replacement: "FALSE"
   killers: [access::accesses::a_failed_grant_is_not_listed_as_an_access]
 
+- id: S-accesses-period-ended
+  what: "an access that had ended before a period is not listed for it"
+  statement: access_list.during_of_target
+  text: "ended.at IS NULL OR ended.at > ?"
+  replacement: "? IS NOT NULL"
+  killers: [access::accesses::periods::a_period_has_each_role_that_overlaps_it]
+
+- id: S-accesses-period-caller
+  what: "a period has the accesses that the caller has requested"
+  statement: access_list.during_of_keys
+  text: " OR JSON_CONTAINS(?, JSON_QUOTE(binding.subject_id)) OR granted.requested_by = ?"
+  replacement: " OR ? IS NULL OR ? IS NULL"
+  killers: [access::accesses::periods::a_page_can_end_among_the_roles_of_one_access]
+
 - id: S-accesses-moment
   what: "what came later is not looked at"
   statement: access_list.at_of_target
@@ -5802,3 +5816,38 @@
   text: "lease_token IS NOT NULL AS"
   replacement: "FALSE AS"
   killers: [scenarios::deadly_requests::smaller_batches_find_the_request_that_kills_its_round]
+
+- id: S-lost-commit-once
+  what: "a lost commit is recorded once"
+  statement: record_lost.find_record
+  text: "dedup_key = ?"
+  replacement: "dedup_key = ? AND FALSE"
+  killers: [values::restoring::a_lost_hold_is_recorded_once_and_ends_by_its_id]
+
+- id: R-lost-mark-is-last
+  what: "a lost mark takes the next position of its file"
+  file: shared/src/transactions/values/record_lost.rs
+  text: "mark.position + 1"
+  replacement: "mark.position"
+  killers: [values::restoring::a_lost_build_refuses_only_older_builds_of_its_key]
+
+- id: R-lost-trailers-of-first-commit
+  what: "the trailers of a lost batch come from the first commit of its merge request"
+  file: pipeline/src/branch/lost_commits/own_commit.rs
+  text: "Restrictions::of_message(&first.message)"
+  replacement: "Restrictions::default()"
+  killers: [operate::costly::restores::values::the_trailers_of_a_person_do_not_count]
+
+- id: R-lost-expiry-only-shortens
+  what: "a trailer makes no access longer"
+  file: pipeline/src/branch/accesses/pass/lost.rs
+  text: "end < expiry.until"
+  replacement: "end < expiry.until && false"
+  killers: [operate::costly::restores::accesses::a_trailer_makes_no_access_longer_and_brings_back_no_role_that_a_person_has_taken]
+
+- id: R-resume-after-lost-commits
+  what: "resume waits until the lost commits are recorded"
+  file: functions/ops/src/operate/pause.rs
+  text: "branch::head(relay, &project).await?"
+  replacement: "branch::head(relay, &project).await.ok()"
+  killers: [operate::costly::restores::values::resume_is_refused_until_the_lost_commits_are_recorded]

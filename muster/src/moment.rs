@@ -51,6 +51,12 @@ pub fn past_end(text: &str) -> Result<String, String> {
     read(text, |length| OffsetDateTime::now_utc() - length, Date::next_day)?.format(&Rfc3339).map_err(|why| why.to_string())
 }
 
+/// As [`past_start`], but a day stays a day.
+pub fn past_day_or_time(text: &str) -> Result<String, String> {
+    let is_day = Date::parse(text, format_description!("[year]-[month]-[day]")).is_ok();
+    if is_day { Ok(text.to_owned()) } else { past_start(text) }
+}
+
 /// `of_duration` gives a duration its meaning. A day means the start of the day that `of_day` returns.
 fn read(text: &str, of_duration: impl Fn(Duration) -> OffsetDateTime, of_day: fn(Date) -> Option<Date>) -> Result<OffsetDateTime, String> {
     let found = if let Ok(length) = duration(text) {

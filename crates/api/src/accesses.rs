@@ -24,6 +24,35 @@ pub struct AccessPage<Entry = Access> {
     /// The caller may not read each access that could fit the query.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_partial: bool,
+    /// Muster has no record of the wanted target. Only a caller who would see all its accesses learns that.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_unknown_target: bool,
+    /// The parts of the wanted time that Muster has not seen.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub gaps: Vec<Gap>,
+}
+
+/// A time for which the list of a partition may differ from what Git had.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Gap {
+    pub partition: String,
+    /// `None`: the records begin at `until`. Otherwise the branch has moved between both times, while Muster did not watch it.
+    pub since: Option<String>,
+    pub until: String,
+}
+
+impl std::fmt::Display for Gap {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let Self { partition, since, until } = self;
+        match since {
+            None => write!(f, "The records of the partition {partition} begin at {until}. Muster does not know who had access before."),
+            Some(since) => write!(
+                f,
+                "Muster did not watch the branch of the partition {partition} from {since} to {until}. \
+                 An access that began or ended then may be missing, or have another time."
+            ),
+        }
+    }
 }
 
 impl<Entry> From<AccessPage<Entry>> for Listed<Entry> {
@@ -60,6 +89,9 @@ pub struct Access {
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub earlier_break_glass: bool,
     pub expires_at: Option<String>,
+    /// Only in the list of a period: when this role or the whole access really ended. `None`: it is still in force.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ended_at: Option<String>,
     /// What returns at its end.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub afterwards: Vec<ReturningAccess>,
@@ -74,7 +106,7 @@ pub struct Access {
 }
 
 /// An earlier state of an access, which returns after a temporary role.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ReturningAccess {
     pub attributes: Map<String, Value>,

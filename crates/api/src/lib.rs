@@ -19,6 +19,7 @@ pub mod offers;
 pub mod ops;
 pub mod outcomes;
 pub mod pace;
+pub mod past_deploys;
 mod pauses;
 pub mod problems;
 pub mod promotions;

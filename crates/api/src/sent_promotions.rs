@@ -52,6 +52,17 @@ pub struct SentService {
     pub may_withdraw: bool,
     /// The requests that hold one of its keys, unless another change has come between.
     pub holds: Vec<String>,
+    /// The next change of each of its keys was a rollback.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rolled_back: Option<RolledBack>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RolledBack {
+    pub by: Option<String>,
+    pub at: String,
+    /// No change of these keys has followed.
+    pub is_in_force: bool,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

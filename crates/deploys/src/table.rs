@@ -5,6 +5,7 @@ mod cell;
 mod declared;
 mod empty_tags;
 mod folders;
+mod rows;
 mod warnings;
 
 use std::collections::{BTreeMap, BTreeSet};

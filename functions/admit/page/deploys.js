@@ -8,6 +8,7 @@ import { behindNotices } from "muster/behind.js";
 import { code } from "muster/changes.js";
 import { ago, command, element, empty, link, panel, screenOf, table } from "muster/elements.js";
 import { field, searchForm, textInput } from "muster/forms.js";
+import { pastDeploysView } from "muster/past_deploys.js";
 import { promoteAllButtons, promoteButton } from "muster/promote.js";
 import { quoted } from "muster/proposals.js";
 import { releaseButton, rollbackButton } from "muster/rollback.js";
@@ -210,7 +211,8 @@ async function servicesView(query) {
     : empty("Muster knows no value that you may read. A deploy job sets one: ", command("muster set FILE KEY=VALUE --wait"));
   const text = textInput("search", search, { type: "search", maxlength: "128", placeholder: "Service, file or key" });
   const view = screenOf("Deploys", promoteAllButtons(chosen.rows.flatMap(promotionsOf)),
-    element("p", { class: "lead" }, "The version of each service, as Git has it."), pipelineNotices(partitions), behindNotices(behind),
+    element("p", { class: "lead" }, "The version of each service, as Git has it. ", link("#/deploys?view=past", "See an earlier time")),
+    pipelineNotices(partitions), behindNotices(behind),
     problems.map((sentence) => element("p", { class: "notice" }, sentence)),
     (!only || only === "trouble") && attention(trouble, rejected),
     (found.length > 0 || search) && element("div", { class: "tools" }, element("div", { class: "choices" }, filters),
@@ -223,5 +225,6 @@ async function servicesView(query) {
 
 /** @param {URLSearchParams} query */
 export function deploysView(query) {
+  if (query.get("view") === "past") return pastDeploysView(query);
   return query.get("path") ? historyView(query) : servicesView(query);
 }

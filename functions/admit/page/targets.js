@@ -45,7 +45,8 @@ export async function targetsView(query) {
       panel("Persons", null, rows(persons.map((person) => row(personLink(person), [])), "No person found. ", exactly("persons"))))
     : rows(offers.map(targetRow),
       me.is_owner || seesAll() ? "There is no target to show here." : "You may not see who has access, because you own no target.");
-  return screenOf("Who has access", seesAll() && csvButton(null), nameSearch("#/targets", "Target or person", query), found, more);
+  return screenOf("Who has access", seesAll() && csvButton(null), nameSearch("#/targets", "Target or person", query), found, more,
+    element("p", {}, link("#/targets?view=past", "Who had access on an earlier day")));
 }
 
 /** @param {string | null} target */
@@ -131,5 +132,6 @@ export async function holdersView(target, query) {
         table(["Person", "Role", "Since", "End", "Approved by", "Reason", ""], lines, `Accesses to ${target}`))
       : !is_partial && empty("Muster knows no access to this target."),
     nextPage("More persons", next_cursor && { cursor: next_cursor }),
-    element("p", {}, link(withQuery("#/find", { target }), "Requests for this target")));
+    element("p", {}, link(withQuery("#/find", { target }), "Requests for this target"), " · ",
+      link(withQuery("#/targets", { view: "past", target }), "Who had it on an earlier day")));
 }

@@ -33,7 +33,7 @@ use follow::{log, looks, why};
 pub use limits::ORDER_BYTES_MAX;
 use operate::{accept, batches, operations, pause, plan, recover, reopen, retention};
 use settings::{partitions, removal, rules, split, targets};
-use values::{get, plan_deploy, plan_promotion, sequence, try_rollback};
+use values::{deploys_at, get, plan_deploy, plan_promotion, sequence, try_change, try_rollback};
 
 /// Whether an action changes anything.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -65,9 +65,11 @@ actions! { |relay, event, stop_at|
     Reads "why" => why::why(relay, event),
     Reads "plan" => plan::show(relay, event),
     Reads "get" => get::value(relay, event, None),
+    Reads "try_change" => Box::pin(try_change::run(relay, event, None)),
     Reads "try_rollback" => try_rollback::run(relay, event, None),
     Reads "plan_promotion" => Box::pin(plan_promotion::run(relay, event, None)),
     Reads "plan_deploy" => Box::pin(plan_deploy::run(relay, event, None)),
+    Reads "deploys_at" => Box::pin(deploys_at::run(relay, event, None)),
     Reads "doctor" => doctor::examine(relay, event, stop_at),
     Writes "trial" => trial::run(relay, event, stop_at),
     Reads "list_partitions" => partitions::list(relay, event),
@@ -148,7 +150,7 @@ pub fn handle(relay: &Relay, event: Value, stop_at: Instant) -> BoxFuture<'_, Re
     })
 }
 
-/// Carries out the action `get`, `try_rollback`, `plan_promotion` or `plan_deploy` for a caller who is no operator.
+/// Carries out an action that reads values, such as `get`, for a caller who is no operator.
 ///
 /// # Errors
 /// As [`handle`].
@@ -163,9 +165,11 @@ pub async fn get_for(
     }
     let event = Event::new(event);
     let (name, answered) = match action.as_str() {
+        Some(name @ "try_change") => (name, Box::pin(try_change::run(relay, event, Some(caller))).await),
         Some(name @ "try_rollback") => (name, Box::pin(try_rollback::run(relay, event, Some(caller))).await),
         Some(name @ "plan_promotion") => (name, Box::pin(plan_promotion::run(relay, event, Some(caller))).await),
         Some(name @ "plan_deploy") => (name, Box::pin(plan_deploy::run(relay, event, Some(caller))).await),
+        Some(name @ "deploys_at") => (name, Box::pin(deploys_at::run(relay, event, Some(caller))).await),
         _ => ("get", Box::pin(get::value(relay, event, Some(caller))).await),
     };
     Ok(answered.or_else(Halt::into_answer)?.into_value(Some(name)))

@@ -1,5 +1,5 @@
 //! `POST /ops`: the actions of the function `ops`, and `round`, which does the work of `claim-round`. Other callers than
-//! operators have only `get`, `try_rollback`, `plan_promotion` and `plan_deploy`, and readers `log`.
+//! operators have only the actions that read values, and readers `log`.
 //!
 //! `POST /ops/read` takes only these four. A stack gives it its own sandboxes, so that jobs cannot delay an operator.
 
@@ -75,7 +75,9 @@ async fn order(state: &OrdersState, request: &Request, stop_at: Instant) -> Resu
     if act != Act::ReadValue && request.uri().path().ends_with(READS_PATH) {
         return Err(invalid(vec![InputError::invalid(
             "action",
-            format!("action must be get, try_rollback, plan_promotion or plan_deploy; send other actions to POST {ORDERS_PATH}"),
+            format!(
+                "action must be get, try_change, try_rollback, plan_promotion, plan_deploy or deploys_at; send other actions to POST {ORDERS_PATH}"
+            ),
         )]));
     }
     let may_everywhere = Rights::without_rules(caller).may(act, &About::default());

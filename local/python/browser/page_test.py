@@ -12,7 +12,7 @@ import sys
 
 from playwright.sync_api import Page, Route, expect
 
-from browser import chromium, page_deploys, page_queue
+from browser import chromium, page_deploys, page_past, page_queue
 from browser.chromium import answer, api, look, open_view, read_again, read_until
 
 SEARCH = "Id, value, file or person"
@@ -323,6 +323,7 @@ STEPS = (
 )
 SAMPLE_STEPS = (
     finds_a_person,
+    page_past.sees_who_had_access_on_a_day,
     page_deploys.rolls_back_releases_and_holds,
     page_deploys.promotes_one_service_and_then_several,
     page_deploys.sees_a_rejected_change_until_it_is_sent_again,
@@ -334,6 +335,7 @@ SAMPLE_STEPS = (
     reads_the_edits_in_git,
     sees_the_remove_button_on_a_small_screen,
     reads_problems_in_the_words_of_the_page,
+    page_past.sees_what_git_had_at_an_earlier_time,
     switches_between_persons,
 )
 

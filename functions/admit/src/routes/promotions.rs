@@ -1,5 +1,6 @@
 //! `GET /promotions/{promotion_id}` and `POST /promotions/{promotion_id}/decisions`.
 
+mod rolled_back;
 mod seen;
 
 use adapters::Request;

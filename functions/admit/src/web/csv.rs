@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 
 use api::Behind;
+use api::accesses::Gap;
 use model::invisible::is_direction_mark;
 use serde_json::Value;
 
@@ -60,9 +61,28 @@ const BYTE_ORDER_MARK: char = '\u{feff}';
 /// A cell that begins with one of these characters is read as a formula. The last four are the full-width forms.
 const FORMULAS: &str = "=+-@＝＋－＠";
 
-/// The headings of accesses.
-pub fn start() -> String {
-    headings(&COLUMNS)
+/// What a table of accesses shows.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Form {
+    Moment,
+    /// It has one more column, for the end of each role.
+    Period,
+}
+
+impl Form {
+    fn columns(self) -> Vec<Column> {
+        COLUMNS.into_iter().chain((self == Self::Period).then_some(("ended_at (UTC)", "/ended_at"))).collect()
+    }
+
+    /// The headings.
+    pub fn start(self) -> String {
+        headings(&self.columns())
+    }
+
+    /// An access, as the API answers it in JSON.
+    pub fn row(self, access: &Value) -> String {
+        cells(&self.columns(), &for_table(access))
+    }
 }
 
 /// The first line of a file with these columns.
@@ -70,8 +90,7 @@ pub fn headings(columns: &[Column]) -> String {
     format!("{BYTE_ORDER_MARK}{}", line(columns.iter().map(|(heading, _)| (*heading).to_owned())))
 }
 
-/// An access, as the API answers it in JSON.
-pub fn row(access: &Value) -> String {
+fn for_table(access: &Value) -> Value {
     let mut access = access.clone();
     // `requested_by` can be the number of an account, and a job has no `requester`.
     let asked_by = access["requester"].as_str().or_else(|| access["requested_by"].as_str()).map(Value::from);
@@ -84,7 +103,7 @@ pub fn row(access: &Value) -> String {
     {
         *commit = Value::Null;
     }
-    cells(&COLUMNS, &access)
+    access
 }
 
 /// The line of one entry in a file with these columns.
@@ -102,6 +121,16 @@ pub fn cells(columns: &[Column], entry: &Value) -> String {
 /// A line below the accesses, which says that they may differ from the branch.
 pub fn not_up_to_date(behind: &Behind) -> String {
     line([format!("NOT UP TO DATE: {behind}")].into_iter())
+}
+
+/// A line below the accesses of an earlier time.
+pub fn not_complete(gap: &Gap) -> String {
+    line([format!("NOT COMPLETE: {gap}")].into_iter())
+}
+
+/// The only line below the headings, for an earlier time.
+pub fn unknown_target() -> String {
+    line(["UNKNOWN TARGET: Muster has no record of a target with this name.".to_owned()].into_iter())
 }
 
 /// The last line of an incomplete table, which says how to get the rest.
@@ -178,9 +207,9 @@ mod tests {
 
     #[test]
     fn the_last_column_names_the_person_or_else_the_caller() {
-        assert!(start().ends_with(",\"asked_by\"\r\n"));
-        assert!(row(&json!({ "requested_by": "2", "requester": "ann" })).ends_with(",\"ann\"\r\n"));
-        assert!(row(&json!({ "requested_by": "hr-sync" })).ends_with(",\"hr-sync\"\r\n"));
+        assert!(Form::Moment.start().ends_with(",\"asked_by\"\r\n"));
+        assert!(Form::Moment.row(&json!({ "requested_by": "2", "requester": "ann" })).ends_with(",\"ann\"\r\n"));
+        assert!(Form::Moment.row(&json!({ "requested_by": "hr-sync" })).ends_with(",\"hr-sync\"\r\n"));
     }
 
     #[test]
@@ -190,7 +219,7 @@ mod tests {
             "merge_request": { "iid": "1", "url": "https://forge/1" } });
         let line = "\"ann\",\"db\",\"\",\"level: 3, role: Prüfer \"\"x\"\"\",\"\",\"\",\"2027-01-31 09:00:00\",\"\",\"\",\"\",\"https://forge/1\",\
                     \"\",\"\",\"\",\"bob, cy\",\"\",\"\",\"\",\"\",\"\",\"\",\"\",\"\",\"\",\"\",\"\"\r\n";
-        assert_eq!(row(&access), line);
-        assert!(start().starts_with("\u{feff}\"subject_id\",\"target_key\",") && start().ends_with("\"\r\n"));
+        assert_eq!(Form::Moment.row(&access), line);
+        assert!(Form::Moment.start().starts_with("\u{feff}\"subject_id\",\"target_key\",") && Form::Moment.start().ends_with("\"\r\n"));
     }
 }

@@ -8,15 +8,16 @@ use serde_json::Value;
 
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
-use crate::commands::base::access_list::{access_table, all_pages, approvers, reasons, role, with_afterwards};
+use crate::commands::base::access_list::{access_table, all_pages, approvers, is_period, reasons, role, with_afterwards};
 use crate::commands::base::options;
 use crate::commands::base::repository::Served;
-use crate::moment::from_now;
+use crate::moment::{from_now, past_day_or_time, past_end, past_start, plain_times};
 use crate::screen::{Screen, put};
 
 const HEADINGS_FOR_PROGRAMS: [&str; 11] =
     ["SUBJECT", "TARGET", "STATUS", "ATTRIBUTES", "ASKED BY", "REFERENCE", "SINCE", "EXPIRES", "FIRST SINCE", "APPROVED BY", "REASON"];
 const HEADINGS: [&str; 7] = ["PERSON", "TARGET", "STATUS", "ROLE", "ENDS (UTC)", "APPROVED BY", "REASON"];
+const HEADINGS_OF_PERIOD: [&str; 7] = ["PERSON", "TARGET", "ROLE", "FROM (UTC)", "UNTIL (UTC)", "APPROVED BY", "REASON"];
 
 #[derive(Debug, Args)]
 pub struct Accesses {
@@ -32,9 +33,15 @@ pub struct Accesses {
     /// Only accesses in this state: ACTIVE, REVOKING or FAILED (the revoke failed)
     #[arg(long)]
     status: Option<String>,
-    /// Show the accesses at this time: a day (its end, in UTC) or a time with its zone
-    #[arg(long, value_name = "WHEN")]
+    /// Show each role of this day (in UTC), or the accesses at this time: 2h ago, or a time with its zone
+    #[arg(long, value_name = "WHEN", value_parser = past_day_or_time, conflicts_with_all = ["since", "until"])]
     at: Option<String>,
+    /// Show each role from this time on: 7d ago, 2027-01-01 (its start, in UTC) or a time with its zone
+    #[arg(long, value_name = "WHEN", value_parser = past_start)]
+    since: Option<String>,
+    /// Show each role before this time: 7d ago, 2027-01-31 (its end, in UTC) or a time with its zone
+    #[arg(long, value_name = "WHEN", value_parser = past_end)]
+    until: Option<String>,
     /// Only accesses that end before this time: 30d from now, 2027-01-31 or a time with its zone
     #[arg(long, value_name = "WHEN")]
     expires_before: Option<String>,
@@ -48,10 +55,12 @@ pub async fn accesses(client: &Client, wanted: Accesses, screen: &Screen) -> Res
     let end = end.map_err(|why| Failure::new(Kind::Usage, format!("--expires-before {why}")))?;
     let filters = [
         ("subject", wanted.subject),
-        ("target", wanted.target),
+        ("target", wanted.target.clone()),
         ("partition", wanted.partition),
         ("status", wanted.status.map(|status| options::state(status, AccessStatus::IN_FORCE))),
         ("at", wanted.at),
+        ("since", wanted.since),
+        ("until", wanted.until),
         ("expires_before", end),
     ];
     let all = all_pages(client, &filters).await?;
@@ -60,26 +69,38 @@ pub async fn accesses(client: &Client, wanted: Accesses, screen: &Screen) -> Res
     }
     if let Some(new) = &all.renamed_to {
         screen.progress(&format!("A commit has renamed this target to {new}. List its accesses: muster accesses --target {new}"));
+    } else if let Some(target) = wanted.target.filter(|_| all.is_unknown_target) {
+        screen
+            .progress(&format!("Muster knows no target {target}. Check its name; muster accesses lists the targets that have an access."));
+    }
+    for gap in &all.gaps {
+        screen.progress(&plain_times(&gap.to_string()));
     }
     if wanted.csv {
-        put(&access_table(&all));
+        put(&access_table(&all, &filters));
         return Ok(());
     }
     let mut found = all.accesses;
     let served = Served::for_labels(client).await;
     found.iter_mut().for_each(|access| served.add_label(access));
     let shown = screen.typed_answer(&Value::Array(found), |found: Vec<Access>, screen| {
-        if !screen.is_terminal() {
-            screen.table(&HEADINGS_FOR_PROGRAMS, found.iter().map(row_for_programs));
-            return;
-        }
-        if !found.is_empty() {
-            screen.table(&HEADINGS, found.iter().map(|access| row_for_people(access, &served)));
+        match (screen.is_terminal(), is_period(&filters)) {
+            (false, false) => return screen.table(&HEADINGS_FOR_PROGRAMS, found.iter().map(row_for_programs)),
+            (false, true) => {
+                let with_end = |access: &Access| {
+                    [&row_for_programs(access)[..], &[access.ended_at.as_deref().map(minute).unwrap_or_default()]].concat()
+                };
+                return screen.table(&[&HEADINGS_FOR_PROGRAMS[..], &["ENDED"]].concat(), found.iter().map(with_end));
+            }
+            (true, _) if found.is_empty() => {}
+            (true, false) => screen.table(&HEADINGS, found.iter().map(|access| row_for_people(access, &served))),
+            (true, true) => screen.table(&HEADINGS_OF_PERIOD, found.iter().map(|access| row_of_period(access, &served))),
         }
         match (found.is_empty(), all.is_partial) {
             (true, true) => {
                 screen.say("There is no access that you may see. Only owners, readers and operators see those of other persons.")
             }
+            (true, false) if all.is_unknown_target || !all.gaps.is_empty() => {}
             (true, false) => screen.say("No accesses found."),
             (false, true) => screen.say("\nThe list has only the accesses that you may see."),
             (false, false) => {}
@@ -95,6 +116,20 @@ fn row_for_people(access: &Access, served: &Served) -> [String; 7] {
         access.status.clone(),
         role(access),
         with_afterwards(access.expires_at.as_deref().map_or_else(|| "never".to_owned(), minute), &access.afterwards),
+        approvers(access),
+        reasons(access),
+    ]
+}
+
+fn row_of_period(access: &Access, served: &Served) -> [String; 7] {
+    let was_found = access.adopted && access.since == access.first_since && access.by_hand.is_none();
+    let planned_end = access.expires_at.as_deref().map(|end| format!(" (expires {})", minute(end))).unwrap_or_default();
+    [
+        access.subject_id.clone(),
+        served.label(Some(&access.partition)).after(&access.target_key),
+        role(access),
+        format!("{}{}", if was_found { "before " } else { "" }, minute(&access.since)),
+        access.ended_at.as_deref().map_or_else(|| format!("now{planned_end}"), minute),
         approvers(access),
         reasons(access),
     ]

@@ -2,6 +2,7 @@
 
 use admit::csv;
 use api::accesses::{Access, AccessPage, ReturningAccess};
+use model::moment::Moment;
 use serde_json::{Map, Value};
 
 use super::options;
@@ -12,11 +13,26 @@ use crate::moment::at;
 /// The API's largest page.
 const PAGE: &str = "100";
 
-pub fn access_table(all: &AccessPage<Value>) -> String {
-    let mut table = csv::start();
-    table.extend(all.accesses.iter().map(csv::row));
+/// `filters` are those by which the list was read.
+pub fn access_table(all: &AccessPage<Value>, filters: &[(&'static str, Option<String>)]) -> String {
+    let form = if is_period(filters) { csv::Form::Period } else { csv::Form::Moment };
+    let is_past = is_period(filters) || filters.iter().any(|(name, value)| *name == "at" && value.is_some());
+
+    let mut table = form.start();
+    table.extend(all.accesses.iter().map(|access| form.row(access)));
     table.extend(all.behind.iter().map(csv::not_up_to_date));
+    table.extend(all.gaps.iter().map(csv::not_complete));
+    table.extend((all.is_unknown_target && is_past).then(csv::unknown_target));
     table
+}
+
+/// A day is a period, too.
+pub fn is_period(filters: &[(&'static str, Option<String>)]) -> bool {
+    filters.iter().any(|(name, value)| match (*name, value) {
+        ("since" | "until", Some(_)) => true,
+        ("at", Some(time)) => Moment::parse(time).is_err(),
+        _ => false,
+    })
 }
 
 /// All accesses that fit the filters, as the server wrote them. A partition is behind if any page says so.
@@ -24,7 +40,15 @@ pub fn access_table(all: &AccessPage<Value>) -> String {
 /// # Errors
 /// If a call fails.
 pub async fn all_pages(client: &Client, filters: &[(&'static str, Option<String>)]) -> Result<AccessPage<Value>, Failure> {
-    let mut all = AccessPage { accesses: Vec::new(), next_cursor: None, behind: Vec::new(), renamed_to: None, is_partial: false };
+    let mut all = AccessPage {
+        accesses: Vec::new(),
+        next_cursor: None,
+        behind: Vec::new(),
+        renamed_to: None,
+        is_partial: false,
+        is_unknown_target: false,
+        gaps: Vec::new(),
+    };
     let mut cursor = None;
     loop {
         let mut query: Vec<(&str, String)> = filters.iter().filter_map(|(name, value)| Some((*name, value.clone()?))).collect();
@@ -37,6 +61,8 @@ pub async fn all_pages(client: &Client, filters: &[(&'static str, Option<String>
         all.accesses.extend(page.accesses);
         all.renamed_to = page.renamed_to;
         all.is_partial = page.is_partial;
+        all.is_unknown_target = page.is_unknown_target;
+        all.gaps = page.gaps;
         for behind in page.behind {
             if all.behind.iter().all(|known| known.partition != behind.partition) {
                 all.behind.push(behind);

@@ -1,6 +1,6 @@
 //! Promotions that were sent. Commands that take the id of a request or a proposal also take that of a promotion.
 
-use api::sent_promotions::{SentPromotion, SentService};
+use api::sent_promotions::{RolledBack, SentPromotion, SentService};
 use uuid::{Uuid, Version};
 
 use super::describe;
@@ -66,8 +66,17 @@ pub fn state(service: &SentService, screen: &Screen) -> String {
             )
         }
         (None, Some(why)) => format!("{state}: {why}"),
-        (None, None) => state,
+        (None, None) => match &service.rolled_back {
+            Some(rollback) => format!("{state}, and was {}", rolled_back(rollback)),
+            None => state,
+        },
     }
+}
+
+/// Such as `rolled back by olga on 2027-01-31 09:00 UTC`.
+pub fn rolled_back(rollback: &RolledBack) -> String {
+    let by = rollback.by.as_ref().map(|name| format!(" by {name}")).unwrap_or_default();
+    format!("rolled back{by} on {}", at(&rollback.at))
 }
 
 /// A failure that names each of these services, if there is one. The answer is printed already.

@@ -1,5 +1,7 @@
 //! `muster deploys`: the version of each service in each environment.
 
+mod earlier;
+
 use std::collections::BTreeSet;
 
 use api::deploys::{Difference, Environment, PresentValue, ValueRow};
@@ -13,6 +15,7 @@ use super::rows::{Line, Lines, read_lines, read_service, states};
 use crate::client::Client;
 use crate::client::failure::Failure;
 use crate::commands::base::repository::Served;
+use crate::moment::past_end;
 use crate::screen::Screen;
 
 /// Services that one sentence names.
@@ -25,9 +28,16 @@ pub struct Deploys {
     /// Show only the keys whose value in production differs from staging
     #[arg(long)]
     differing: bool,
+    /// Show what Git had at this time: 2h ago, 2027-01-31 (its end, in UTC) or a time with its zone
+    #[arg(long, value_name = "WHEN", value_parser = past_end)]
+    at: Option<String>,
 }
 
 pub async fn deploys(client: &Client, deploys: &Deploys, screen: &Screen) -> Result<(), Failure> {
+    if let Some(time) = &deploys.at {
+        return earlier::show(client, deploys, time, screen).await;
+    }
+
     let served = Served::for_labels(client).await;
     let Lines { mut lines, environments, layout_problems } = match &deploys.service {
         Some(typed) => read_service(client, &served, typed).await?,
@@ -51,6 +61,7 @@ pub async fn deploys(client: &Client, deploys: &Deploys, screen: &Screen) -> Res
             screen.table(&[], lines.iter().flat_map(for_programs));
         } else if !lines.is_empty() {
             show_table(&lines, &environments, screen);
+            suggest_promotion(&lines, screen);
         } else if deploys.differing {
             screen.say(if not_compared.is_some() { "Muster has found no difference." } else { "Production does not differ." });
         } else {
@@ -114,7 +125,9 @@ fn show_table(lines: &[Line], environments: &BTreeSet<Environment>, screen: &Scr
     let names: Vec<String> = columns.iter().map(|name| name.unwrap_or("value").to_uppercase()).collect();
     let headings: Vec<&str> = ["SERVICE", "KEY"].into_iter().chain(names.iter().map(String::as_str)).chain(["NOTE"]).collect();
     screen.table(&headings, lines.iter().map(cells));
+}
 
+fn suggest_promotion(lines: &[Line], screen: &Screen) {
     let promotable = lines.iter().filter(|line| line.row.is_version).find_map(|line| {
         let difference = line.row.differs.iter().find(|difference| !is_step_down(&line.row, difference))?;
         Some((line, difference))

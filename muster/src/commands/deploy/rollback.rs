@@ -1,9 +1,10 @@
 //! `muster rollback`: sends the earlier values as an ordinary change, with the present values as its conditions and with a hold.
 
 mod plan;
+mod promotion;
 mod several;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use api::admissions::{Admitted, ItemResult, ItemResults, NewRequest};
@@ -19,7 +20,7 @@ use uuid::Uuid;
 use super::past::{Parameters, file_and_key, file_and_key_for_shell, for_shell};
 use super::service::{InEnvironment, instead_of_file};
 use super::{Options, addressed, show_dry_run, wrong};
-use crate::client::failure::{Failure, Kind};
+use crate::client::failure::Failure;
 use crate::client::{Call, Client};
 use crate::commands::base::confirm::agreed;
 use crate::commands::base::describe;
@@ -67,6 +68,9 @@ pub struct Rollback {
     /// The command that ends all holds, if the user has named a promotion.
     #[arg(skip)]
     release: Option<String>,
+    /// The service of each request of that promotion.
+    #[arg(skip)]
+    services: BTreeMap<String, String>,
 }
 
 fn is_id(typed: &str) -> bool {
@@ -176,29 +180,11 @@ impl Rollback {
 
 pub async fn rollback(client: &Client, rollback: Rollback, screen: &Screen) -> Result<(), Failure> {
     let names_only_id = is_id(&rollback.named) && rollback.only_key.is_none() && rollback.env.is_none() && rollback.to.is_none();
-    let promotion = if names_only_id { promotions::find(client, &rollback.named).await? } else { None };
-    let Some(promotion) = promotion else { return Box::pin(roll_back_named(client, rollback, screen)).await };
-
-    let id = screen.id(&promotion.promotion_id);
-    let mut merged = promotion.services.iter().filter(|service| service.is_merged()).map(|service| service.id().to_owned());
-    let Some(named) = merged.next() else {
-        let next = format!("See its services: muster show {id}\nStop those that wait: muster withdraw {id}");
-        return Err(Failure::new(Kind::NotFound, "no service of this promotion has merged").then(&next));
-    };
-    let only_key = merged.next();
-    let release = format!("muster release {id}");
-    let rollback = Rollback { named, only_key, more: merged.collect(), release: Some(release), ..rollback };
-    let rolled_back = Box::pin(roll_back_named(client, rollback, screen)).await;
-
-    let underway = promotion.others_underway + promotion.services.iter().filter(|service| service.is_underway).count();
-    if underway == 0 {
-        return rolled_back;
+    let sent = if names_only_id { promotions::find(client, &rollback.named).await? } else { None };
+    match sent {
+        Some(sent) => Box::pin(promotion::rollback(client, rollback, &sent, screen)).await,
+        None => Box::pin(roll_back_named(client, rollback, screen)).await,
     }
-    let left = format!(
-        "{} of this promotion can still land. Its sender or an operator can stop that: muster withdraw {id}",
-        describe::counted(underway, "service")
-    );
-    Err(rolled_back.map_or_else(|failure| failure.then(&left), |()| Failure::new(Kind::No, left.clone()).shown()))
 }
 
 async fn roll_back_named(client: &Client, rollback: Rollback, screen: &Screen) -> Result<(), Failure> {

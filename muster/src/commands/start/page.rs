@@ -72,8 +72,8 @@ enum Asked {
         key: Option<String>,
         body: Option<Value>,
     },
-    /// The accesses as CSV: all, or those of one target.
-    Table(Option<String>),
+    /// The accesses that fit these filters, as CSV.
+    Table(Vec<(&'static str, Option<String>)>),
     Order(Map<String, Value>),
 }
 
@@ -89,9 +89,9 @@ impl Asked {
                 }
                 value
             }
-            Self::Table(target) => {
-                let all = all_pages(client, &[("target", target.clone())]).await?;
-                return Ok(answer(StatusCode::OK, "text/csv; charset=utf-8", access_table(&all)));
+            Self::Table(filters) => {
+                let all = all_pages(client, filters).await?;
+                return Ok(answer(StatusCode::OK, "text/csv; charset=utf-8", access_table(&all, filters)));
             }
             Self::Order(event) => client.order(event.clone()).await?,
         };
@@ -104,7 +104,7 @@ async fn forward(State(page): State<Arc<Page>>, method: Method, address: Uri, he
     let url = reqwest::Url::parse(&format!("http://localhost{path}")).ok();
     let parameter = |wanted: &str| url.as_ref()?.query_pairs().find(|(name, _)| name == wanted).map(|(_, value)| value.into_owned());
     let asked = if path.starts_with("/accesses?") && parameter("format").as_deref() == Some("csv") {
-        Asked::Table(parameter("target"))
+        Asked::Table(["target", "subject", "at", "since", "until"].map(|name| (name, parameter(name))).into())
     } else {
         let key = headers.get("idempotency-key").and_then(|key| key.to_str().ok()).map(str::to_owned);
         Asked::Api { method, path, key, body: serde_json::from_slice(&body).ok() }

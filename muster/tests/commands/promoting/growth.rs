@@ -1,4 +1,7 @@
-//! The processor time of the server for ten times the images, and for ten times the services. It leaves out MySQL and the forge.
+//! The processor time of the server for ten times the images, and for ten times the services. It leaves out MySQL and the forge,
+//! unless a test says otherwise.
+
+use std::time::Instant;
 
 use muster_tests::goals;
 
@@ -62,4 +65,68 @@ async fn the_time_for_the_aliases_of_one_file_reaches_its_goal() {
         shop.ticks_for(runs, "promote shop --from staging --to prod --anchors --dry-run", "would promote").await
     };
     compare("processor time of `promote` for 1,000 aliases in one file, against 100", 100, ticks).await;
+}
+
+/// Each service has a shared file, and one for each environment.
+async fn with_services(count: usize) -> Shop {
+    let paths = (0..count).flat_map(|number| ["base", "ENV"].map(|folder| format!("envs/{folder}/app-{number}/values.yaml")));
+    let paths = Vec::from_iter(paths);
+    let files = Vec::from_iter(paths.iter().map(|path| (path.as_str(), "image:\n  tag: VERSION\n")));
+    Shop::with_entries("- files: ['envs/base/{service}/values.yaml', 'envs/{environment}/{service}/values.yaml']", &files).await
+}
+
+#[tokio::test]
+#[ignore = "it measures times: make bench-growth"]
+async fn the_time_for_a_deploy_by_name_reaches_its_goal() {
+    let ticks = async |services: usize, runs: u64| {
+        with_services(services).await.ticks_for(runs, "set app-7 --env staging 3.0.0 --dry-run", "envs/staging/app-7/values.yaml").await
+    };
+    compare("processor time of a deploy by name among 1,000 services, against 100", 100, ticks).await;
+}
+
+#[tokio::test]
+#[ignore = "it measures times: make bench-growth"]
+async fn the_time_for_a_promotion_with_its_approval_reaches_its_goal() {
+    // A promotion cannot be repeated. The pause keeps the rounds out of the time.
+    let ticks = async |services: usize, runs: u64| {
+        let shop = with_services(services).await;
+        shop.expect("olga", "pause -m measure", 0, "").await;
+        let before = shop.server.processor_ticks();
+        let id = shop.promotion("ann", "--all").await;
+        shop.expect("bob", &format!("approve {id} --yes"), 0, "").await;
+        let ticks = shop.server.processor_ticks() - before;
+        assert_eq!(shop.journey.world.count("merge_batch_request").await.to_string(), services.to_string());
+        ticks * runs
+    };
+    compare("processor time of `promote --all` and its approval for 1,000 services, against 100", 100, ticks).await;
+}
+
+#[tokio::test]
+#[ignore = "it measures times: make bench-growth"]
+async fn the_time_for_an_earlier_table_reaches_its_goal() {
+    let ticks = async |services: usize, runs: u64| {
+        let shop = with_services(services).await;
+        let line = format!("deploys --at {}", shop.watched_time().await);
+        shop.ticks_for(runs, &line, &format!("app-{}\tprod", services - 1)).await
+    };
+    compare("processor time of `deploys --at` for 1,000 services, against 100", 100, ticks).await;
+}
+
+/// MySQL does most of this work, so the test takes the whole time of the command.
+#[tokio::test]
+#[ignore = "it measures times: make bench-growth"]
+async fn the_time_for_the_accesses_of_a_day_reaches_its_goal() {
+    let ticks = async |services: usize, runs: u64| {
+        let shop = Shop::new(&[]).await;
+        let paths = Vec::from_iter((0..services).map(|number| format!("access/app-{number}/ann.json")));
+        shop.commit(&Vec::from_iter(paths.iter().map(|path| (path.as_str(), "{}\n")))).await;
+        let line = format!("accesses --at {:.10}", shop.watched_time().await);
+
+        let begun = Instant::now();
+        for _ in 0..runs {
+            assert_eq!(shop.expect("olga", &line, 0, "").await.out.lines().count(), services);
+        }
+        u64::try_from(begun.elapsed().as_millis() / 10).expect("a short time")
+    };
+    compare("time of `accesses --at DAY` for the accesses to 1,000 services, against 100", 100, ticks).await;
 }

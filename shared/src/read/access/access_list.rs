@@ -1,10 +1,12 @@
-//! Lists the accesses in force, now or at an earlier moment, in the order of subjects and targets.
+//! Lists the accesses in force, now, at an earlier moment or during a period, in the order of subjects and targets.
 //!
 //! The place of an access in this order never changes, so no page misses an access or shows it twice.
 
+mod cursor;
 mod few;
 mod grants;
 pub(super) mod kept_edits;
+mod period;
 mod statements;
 
 use std::ops::Bound::{Excluded, Unbounded};
@@ -30,8 +32,9 @@ use crate::read::scope::{self, Scope};
 use crate::read::spellings;
 use crate::read::view::{Page, from_json, from_optional_json};
 use crate::store::Store;
+pub use cursor::AccessCursor;
 pub use grants::{EarlierGrants, ExpiredGrant, expired_grants};
-use statements::{AT_OF_ALL, AT_OF_KEYS, AT_OF_SUBJECT, AT_OF_TARGET, OF_ALL, OF_KEYS, OF_SUBJECT, OF_TARGET, READ_IS_TO_COME};
+use statements::{BY_ALL, BY_KEYS, BY_SUBJECT, BY_TARGET, ByIndex, READ_IS_TO_COME};
 
 /// An access that is, or was, in force. Times are RFC 3339, in UTC, with microseconds.
 #[derive(Debug, Clone, PartialEq, Deserialize)]
@@ -66,6 +69,8 @@ pub struct AccessView {
     #[serde(skip_deserializing)]
     pub earlier: EarlierGrants,
     pub expires_at: Option<String>,
+    /// Only in the list of a period: when a later grant or the end of the access replaced this grant.
+    pub ended_at: Option<String>,
     #[serde(skip_deserializing)]
     pub afterwards: Vec<ReturningAccess>,
     /// A return would also undo a grant of another caller than `requested_by`.
@@ -108,6 +113,7 @@ impl From<AccessView> for Access {
             earlier_reasons: view.earlier.reasons,
             earlier_break_glass: view.earlier.break_glass,
             expires_at: view.expires_at,
+            ended_at: view.ended_at,
             afterwards: view.afterwards,
             may_end_role: false,
             operation_id: view.operation_id.to_string(),
@@ -126,36 +132,21 @@ pub struct AccessFilter {
     /// One of [`AccessStatus::IN_FORCE`].
     pub status: Option<AccessStatus>,
     pub expires_before: Option<Moment>,
-    /// Only accesses that were in force at this moment.
-    pub at: Option<Moment>,
+    pub when: When,
     pub scope: Option<Scope>,
 }
 
-/// Where a page begins: after the access of this person to this target.
-#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub struct AccessCursor {
-    subject: String,
-    target: String,
-}
-
-/// Separates the two names in a cursor. No name contains this character.
-const BETWEEN: char = '\n';
-
-impl AccessCursor {
-    /// Reads `next_cursor` back.
-    pub fn parse(text: &str) -> Result<Self, String> {
-        let known = hex::decode(text).ok().and_then(|bytes| String::from_utf8(bytes).ok());
-        let place = known
-            .as_deref()
-            .and_then(|place| place.split_once(BETWEEN))
-            .filter(|(subject, target)| SubjectId::parse(*subject).is_ok() && TargetKey::parse(*target).is_ok());
-        let (subject, target) = place.ok_or("it is no next_cursor of this list")?;
-        Ok(Self { subject: subject.to_owned(), target: target.to_owned() })
-    }
-
-    fn text_after(access: &AccessView) -> String {
-        hex::encode(format!("{}{BETWEEN}{}", access.subject_id, access.target_key))
-    }
+/// When the accesses were in force.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum When {
+    #[default]
+    Now,
+    At(Moment),
+    /// At some moment from `since` on, and before `until`. Each grant of an access is then an entry of its own.
+    During {
+        since: Moment,
+        until: Moment,
+    },
 }
 
 /// Accesses in one statement, if the caller filters them further.
@@ -177,10 +168,9 @@ pub async fn accesses(store: &Store, filter: &AccessFilter, page: &Page<AccessCu
         Some(target) => Some(spellings::target(store, target).await?),
         None => None,
     };
-    let read = async |of: (&'static str, &'static str), listed: Option<Sql>, chosen: Vec<Sql>| {
-        filter.rows(store, &own, of, listed, chosen, page.limit + 1).await
-    };
-    let rows = match (&filter.subject, target) {
+    let read =
+        async |of: ByIndex, listed: Option<Sql>, chosen: Vec<Sql>| filter.rows(store, &own, of, listed, chosen, page.limit + 1).await;
+    let rows = match (&filter.subject, target.clone()) {
         (Some(subject), target) => {
             // An earlier version may have stored two spellings. Each has its place in the order.
             let mut names = spellings::subjects(store, subject).await?;
@@ -190,25 +180,28 @@ pub async fn accesses(store: &Store, filter: &AccessFilter, page: &Page<AccessCu
                 // If the page before ended with this name, starts behind its last target, else at the first target.
                 let from = if after.subject == name.as_str() { after.target.clone() } else { String::new() };
                 let chosen = vec![name.into(), from.into(), target.clone().into(), target.clone().into()];
-                rows.extend(read((OF_SUBJECT, AT_OF_SUBJECT), None, chosen).await?);
+                rows.extend(read(BY_SUBJECT, None, chosen).await?);
             }
             rows.truncate(page.limit as usize + 1);
             rows
         }
-        (None, Some(target)) => read((OF_TARGET, AT_OF_TARGET), None, vec![target.into(), after.subject.into()]).await?,
+        (None, Some(target)) => read(BY_TARGET, None, vec![target.into(), after.subject.into()]).await?,
         (None, None) => match few::keys(store, filter, &own).await? {
             Some(keys) => {
                 let rest = keys.range((Excluded(after), Unbounded)).map(|one| json!({ "subject": one.subject, "target": one.target }));
                 let listed = Sql::from(rest.collect::<Value>().to_string());
-                read((OF_KEYS, AT_OF_KEYS), Some(listed), Vec::new()).await?
+                read(BY_KEYS, Some(listed), Vec::new()).await?
             }
-            None => read((OF_ALL, AT_OF_ALL), None, vec![after.subject.clone().into(), after.target.into(), after.subject.into()]).await?,
+            None => read(BY_ALL, None, vec![after.subject.clone().into(), after.target.into(), after.subject.into()]).await?,
         },
     };
     let mut items = rows.into_iter().map(view_from).collect::<Result<Vec<_>, _>>()?;
+    if matches!(filter.when, When::During { .. }) {
+        items = period::in_order(store, filter, &own, target.as_ref(), page, items).await?;
+    }
     grants::complete(store, &mut items).await?;
-    let mut listed = Listed::cut(items, page.limit, AccessCursor::text_after);
-    if filter.at.is_none() {
+    let mut listed = Listed::cut(items, page.limit, |last| AccessCursor::text_after(last, filter.when));
+    if filter.when == When::Now {
         let removed = show_pending_edits(store, &mut listed.items).await?;
         listed.items.retain(|access| !removed.contains(&access.operation_id));
     }
@@ -235,8 +228,7 @@ async fn show_pending_edits(store: &Store, accesses: &mut [AccessView]) -> Resul
 /// Those of these accesses that are in force.
 pub(super) async fn of_keys(store: &Store, keys: &[(&SubjectId, &TargetKey)]) -> Result<Vec<AccessView>, StoreError> {
     let listed: Value = keys.iter().map(|(subject, target)| json!({ "subject": subject, "target": target })).collect();
-    let rows =
-        AccessFilter::default().rows(store, &[], (OF_KEYS, AT_OF_KEYS), Some(listed.to_string().into()), Vec::new(), u32::MAX).await?;
+    let rows = AccessFilter::default().rows(store, &[], BY_KEYS, Some(listed.to_string().into()), Vec::new(), u32::MAX).await?;
     let mut items = rows.into_iter().map(view_from).collect::<Result<Vec<_>, _>>()?;
     grants::complete(store, &mut items).await?;
     show_pending_edits(store, &mut items).await?;
@@ -257,33 +249,31 @@ pub async fn wanted_of_person(
         next.after = next_cursor.and_then(|cursor| AccessCursor::parse(&cursor).ok());
         wanted.extend(items.into_iter().filter(&is_wanted));
         if next.after.is_none() || wanted.len() > page.limit as usize {
-            return Ok(Listed::cut(wanted, page.limit, AccessCursor::text_after));
+            return Ok(Listed::cut(wanted, page.limit, |last| AccessCursor::text_after(last, filter.when)));
         }
     }
 }
 
 impl AccessFilter {
-    /// Runs `of_moment` if the filter names a moment, and otherwise `of_now`. `listed` is the parameter of the statement's `$bindings`, and
-    /// `chosen` has those of its `$where`.
+    /// `listed` is the parameter of the statement's `$bindings`, and `chosen` has those of its `$where`.
     async fn rows(
         &self,
         store: &Store,
         own: &[SubjectId],
-        (of_now, of_moment): (&'static str, &'static str),
+        statements: ByIndex,
         listed: Option<Sql>,
         chosen: Vec<Sql>,
         limit: u32,
     ) -> Result<Vec<Columns>, StoreError> {
         let mut parameters: Vec<Sql> = listed.into_iter().collect();
-        let sql = if let Some(at) = self.at {
-            parameters.extend([Sql::from(at), Sql::from(at)]);
-            parameters.extend(chosen);
-            parameters.push(at.into());
-            of_moment
-        } else {
-            parameters.extend(chosen);
-            of_now
+        let (sql, before, after) = match self.when {
+            When::Now => (statements.now, Vec::new(), None),
+            When::At(at) => (statements.at, vec![at, at], Some(at)),
+            When::During { since, until } => (statements.during, vec![since, until, until], Some(since)),
         };
+        parameters.extend(before.into_iter().map(Sql::from));
+        parameters.extend(chosen);
+        parameters.extend(after.map(Sql::from));
         parameters.extend(self.parameters(own));
         parameters.push(limit.into());
         store.rows::<Columns>(sql, parameters).await

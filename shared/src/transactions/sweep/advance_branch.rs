@@ -1,14 +1,15 @@
 //! Moves the position of a target branch to a head, or confirms it. Stores the new commits, and the work that they leave.
 //!
-//! Guard: the position has not moved since it was read. Outcome: whether that is so. Locks: position, commits, unread work.
+//! Guard: the position has not moved since it was read. Outcome: whether that is so. Locks: position, commits, heads, unread work.
 
 use std::collections::BTreeMap;
 
 use model::ids::BatchId;
-use model::moment::Moment;
+use model::moment::{Moment, Span};
 use serde_json::{Value, json};
 
 use super::note_work;
+use crate::error::StoreError;
 use crate::read::sweep::branches::KEPT_COMMITS;
 use crate::read::sweep::unread::Work;
 use crate::tx::{Guarded, Tx, TxResult, commit, refuse};
@@ -48,8 +49,28 @@ const INSERT_COMMITS: &str = "/* advance_branch.insert_commits */ \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (number BIGINT UNSIGNED PATH '$.number', commit_sha VARCHAR(64) CHARACTER SET ascii PATH '$.id', \
         parents TEXT CHARACTER SET ascii PATH '$.parents', batch_id BIGINT UNSIGNED PATH '$.batch')) AS listed";
 
+const READ_EARLIER_HEAD: &str =
+    "/* advance_branch.read_earlier_head */ SELECT head_sha, read_at FROM branch_position WHERE project = ? AND target_branch = ?";
+
+const INSERT_HEAD: &str = "/* advance_branch.insert_head */ \
+    INSERT INTO branch_head (project, target_branch, head_sha, at, earlier_sha, earlier_at, is_unwatched) VALUES (?, ?, ?, ?, ?, ?, ?)";
+
+/// A running Muster reads each branch about once a minute.
+const UNWATCHED_AFTER: Span = Span(5 * 60);
+
 const DELETE_OLD_COMMITS: &str =
     "/* advance_branch.delete_old_commits */ DELETE FROM branch_commit WHERE project = ? AND target_branch = ? AND number <= ?";
+
+impl AdvanceBranch {
+    /// `earlier`: the head and the time of the position before.
+    async fn record_head(&self, tx: &mut Tx<'_>, earlier: Option<(Option<String>, Moment)>) -> Result<(), StoreError> {
+        let (earlier_sha, earlier_at) = earlier.and_then(|(head, at)| Some((head?, at))).unzip();
+        // Another reader may have begun later, and still got the earlier head.
+        let at = earlier_at.map_or(self.read_at, |earlier| self.read_at.max(earlier.plus_us(1)));
+        let is_unwatched = earlier_at.is_some_and(|earlier| self.lost_after.is_some() || earlier.plus(UNWATCHED_AFTER) < at);
+        tx.write(INSERT_HEAD, (&self.project, &self.branch, &self.head_sha, at, earlier_sha, earlier_at, is_unwatched)).await.map(drop)
+    }
+}
 
 impl Guarded for AdvanceBranch {
     const NAME: &'static str = "advance_branch";
@@ -59,6 +80,7 @@ impl Guarded for AdvanceBranch {
         let Self { project, branch, read_number, head_sha, read_at, has_skipped, lost_after, .. } = self;
         let last_number = read_number + self.commits.len() as u64;
         let swept_at = self.is_sweep.then_some(*read_at);
+        let earlier = if self.commits.is_empty() { None } else { tx.first(READ_EARLIER_HEAD, (project, branch)).await? };
         let row = (head_sha, last_number, *read_at, swept_at, has_skipped, lost_after, project, branch, read_number);
         if tx.write(MOVE_READ_POSITION, row).await? == 0 {
             return refuse(false);
@@ -73,6 +95,7 @@ impl Guarded for AdvanceBranch {
             };
             let listed: Value = numbered.map(row).collect();
             tx.write_exactly(self.commits.len(), INSERT_COMMITS, (project, branch, listed.to_string())).await?;
+            self.record_head(tx, earlier).await?;
         }
         note_work::insert(tx, project, branch, &self.work).await?;
         commit(true)

@@ -1,6 +1,7 @@
 //! `GET /accesses`: who has access to what, now and at an earlier moment.
 
 mod costly;
+mod periods;
 
 use model::ids::{BatchId, OperationId};
 use model::state::FailCause;
@@ -195,7 +196,7 @@ async fn the_history_shows_who_had_access_at_a_given_time() {
     assert_eq!(of_bob, [vec![], vec!["ann".to_owned()]], "only the caller who asked at that time sees it");
     let today = &moments[4][..10];
     let days = [today, "2001-01-01"].map(|day| format!("at={day}"));
-    assert_eq!((scene.subjects(OLGA, &days[0]).await, scene.subjects(OLGA, &days[1]).await), (vec!["ann".to_owned()], vec![]));
+    assert_eq!((scene.subjects(OLGA, &days[0]).await, scene.subjects(OLGA, &days[1]).await), (vec!["ann".to_owned(); 2], vec![]));
 }
 
 #[tokio::test]
@@ -253,6 +254,9 @@ async fn an_invalid_query_of_accesses_is_refused() {
         ("status=CLOSED", "ACTIVE, REVOKING, FAILED"),
         ("at=2999-01-01", "future"),
         ("at=yesterday", "2027-01-31"),
+        ("since=2999-01-01", "future"),
+        ("at=2020-01-01&until=2020-01-02", "either at, or since and until"),
+        ("since=2020-01-02&until=2020-01-01", "must end after its start"),
         ("expires_before=2027-02-30", "2027-01-31"),
         ("cursor=xyz", "next_cursor"),
         ("subject=a&subject_id=a", "send one of them"),

@@ -145,6 +145,9 @@ async fn writes(company: &Company, tried: &mut Tried) {
 
 async fn actions(company: &Company, tried: &mut Tried) {
     tried.expect("get", OF_FILE, async |name| company.gets(name).await).await;
+    let change = json!({ "edits": [{ "path": SHOP, "at": ["image", "tag"], "set": "v9", "create": true }] }).to_string();
+    let trial = json!({ "action": "try_change", "target_key": "production", "change": change });
+    tried.expect("try_change", OF_FILE, async |name| company.order(name, &trial).await.1.contains("doubts")).await;
     let trial = json!({ "action": "try_rollback", "target_key": "production", "path": SHOP });
     tried.expect("try_rollback", OF_FILE, async |name| company.order(name, &trial).await.1.contains("rejection")).await;
     let promotion = json!({ "action": "plan_promotion", "target_key": "production", "from": "staging", "to": "prod", "all": true });
@@ -152,6 +155,8 @@ async fn actions(company: &Company, tried: &mut Tried) {
     tried.expect("plan_promotion", OF_FILE, async |name| company.order(name, &promotion).await.1.contains("no environment")).await;
     let deploy = json!({ "action": "plan_deploy", "target_key": "production", "service": "a", "environment": "b", "version": "v1" });
     tried.expect("plan_deploy", OF_FILE, async |name| company.order(name, &deploy).await.1.contains("candidates")).await;
+    let past = json!({ "action": "deploys_at", "target_key": "production", "time": "2001-01-01T00:00:00Z" });
+    tried.expect("deploys_at", OF_FILE, async |name| company.order(name, &past).await.1.contains("records_since")).await;
     tried.expect("log", "reader operator", async |name| company.order(name, &json!({ "action": "log" })).await.0 == 200).await;
     // ACTIONS.md: all others are for operators. The unknown member keeps the action from running.
     for action in ops::ACTIONS.iter().map(|(name, _)| *name).chain(["round", "GET /status"]) {

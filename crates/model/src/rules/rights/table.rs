@@ -59,7 +59,8 @@ rights! {
     DecideProposal "approve or deny a proposal of other persons" ["POST /proposals/{id}/decisions", "POST /promotions/{id}/decisions"]
         => ApproverOfProposal,
     ReadValue "read a harmless value of a file: now, in its history, or in a request or a proposal"
-        ["get", "try_rollback", "plan_promotion", "plan_deploy", "GET /values", "GET /values/history", "GET /values/commits", "GET /values/rollback"]
+        ["get", "try_change", "try_rollback", "plan_promotion", "plan_deploy", "deploys_at",
+            "GET /values", "GET /values/history", "GET /values/commits", "GET /values/rollback"]
         => CallerWithoutRules | CallerOfRule | ApproverOfFile | Reader | Operator,
     ReadAnyValue "read there also the other values, except known secrets" []
         => WriterOfFile | ApproverOfFile | Reader | Operator,

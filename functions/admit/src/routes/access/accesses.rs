@@ -1,11 +1,13 @@
 //! `GET /accesses`.
 
+mod past;
+
 use std::time::Instant;
 
 use adapters::Request;
 use adapters::problem::Problem;
 use api::Behind;
-use api::accesses::{Access, AccessPage};
+use api::accesses::{Access, AccessPage, Gap};
 use api::lists::Listed;
 use http::header::ACCEPT;
 use model::ids::{PartitionKey, SubjectId, TargetKey};
@@ -13,7 +15,7 @@ use model::moment::Moment;
 use model::state::AccessStatus;
 use serde_json::json;
 use shared::StoreError;
-use shared::read::access::access_list::{self as read, AccessCursor, AccessFilter, AccessView};
+use shared::read::access::access_list::{self as read, AccessCursor, AccessFilter, AccessView, When};
 use shared::read::access::renames;
 use shared::read::operate::behind;
 use shared::read::partitions::partitions;
@@ -28,8 +30,21 @@ use crate::web::answer::{self, Answered};
 use crate::web::query::Query;
 use crate::web::{csv, problems};
 
-const KNOWN: [&str; 11] =
-    ["subject", "subject_id", "target", "target_key", "status", "partition", "expires_before", "at", "format", "cursor", "limit"];
+const KNOWN: [&str; 13] = [
+    "subject",
+    "subject_id",
+    "target",
+    "target_key",
+    "status",
+    "partition",
+    "expires_before",
+    "at",
+    "since",
+    "until",
+    "format",
+    "cursor",
+    "limit",
+];
 /// Most rows and bytes of a table in one answer. Lambda escapes the quotes of an answer again, and allows 6 MB after that.
 const TABLE_ROWS_MAX: u32 = 10_000;
 pub(crate) const TABLE_BYTES_MAX: usize = 3 * 1024 * 1024;
@@ -44,31 +59,39 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
         partition: query.optional("partition", |text| PartitionKey::parse(text).map_err(|why| why.to_string())),
         status: query.one_of("status", AccessStatus::IN_FORCE),
         expires_before: query.optional("expires_before", |text| moment(text, "T00:00:00Z")),
-        at: query.optional("at", |text| moment(text, "T23:59:59.999999Z")),
+        when: When::Now,
         scope: None,
     };
+    let times = past::Times::of(&mut query);
     let is_table = query.one_of("format", &["json", "csv"]).map_or_else(|| accepts_csv(request), |format| format == "csv");
     let after = query.optional("cursor", AccessCursor::parse);
     let limit = if is_table { query.number("limit", TABLE_ROWS_MAX).unwrap_or(TABLE_ROWS_MAX) } else { query.limit() };
     query.end()?;
     let sight = Sight::of(state, caller).await?;
     filter.scope = sight.scope_of_accesses(filter.target.as_ref());
-    if let Some(at) = filter.at
-        && read::is_to_come(&state.store, at).await.map_err(problems::store)?
-    {
-        let says = ": the time is in the future; expires_before lists the accesses that end before a time";
-        return Err(problems::invalid(vec![problems::of_parameter("at", says)]));
-    }
+    filter.when = times.checked(&state.store).await?;
     // This comes before the list, so the list has all that is not reported here.
     let mut behind = redact::behind(&sight, behind::of_accesses(&state.store).await.map_err(problems::store)?);
     behind.retain(|behind| filter.partition.as_ref().is_none_or(|partition| partition.as_str() == behind.partition));
+    let gaps = past::gaps(state, &filter).await.map_err(problems::store)?;
+    let is_unknown_target = is_unknown_target(state, &filter).await.map_err(problems::store)?;
     if is_table {
-        return table(state, &sight, &filter, &behind, after, limit).await;
+        return table(state, &sight, &filter, Remarks { behind: &behind, gaps: &gaps, is_unknown_target }, after, limit).await;
     }
     let Listed { items, next_cursor } = page(state, &sight, &filter, after, limit).await?;
     let renamed_to = if items.is_empty() { new_name(state, &sight, &filter).await? } else { None };
     let is_partial = is_partial(state, &filter).await.map_err(problems::store)?;
-    answer::ok(&AccessPage { accesses: items, next_cursor, behind, renamed_to, is_partial })
+    answer::ok(&AccessPage { accesses: items, next_cursor, behind, renamed_to, is_partial, is_unknown_target, gaps })
+}
+
+async fn is_unknown_target(state: &AdmitState, filter: &AccessFilter) -> Result<bool, StoreError> {
+    let Some(target) = &filter.target else { return Ok(false) };
+    let sees_new_target = filter.scope.as_ref().is_none_or(|scope| scope.partitions.contains(&PartitionKey::default_partition()));
+    if !sees_new_target {
+        return Ok(false);
+    }
+    let target = spellings::target(&state.store, target).await?;
+    Ok(targets::home(&state.store, &target).await?.is_none())
 }
 
 /// It depends only on the caller's rights, so it does not tell whether a hidden access exists.
@@ -123,7 +146,7 @@ async fn page(
     let Listed { mut items, next_cursor } = listed.map_err(problems::store)?;
     add_default_roles(state, &mut items).await?;
     let shown = |access: AccessView| {
-        let is_temporary = filter.at.is_none() && access.status == AccessStatus::Active && !access.afterwards.is_empty();
+        let is_temporary = filter.when == When::Now && access.status == AccessStatus::Active && !access.afterwards.is_empty();
         let may_end_role = is_temporary && sight.may(Act::EndRole, &access.about_temporary_role());
         let access = redact::access(sight, access);
         Access { may_end_role: may_end_role && !access.afterwards.is_empty(), ..access.into() }
@@ -154,20 +177,29 @@ fn is_about_another_person(filter: &AccessFilter) -> bool {
     scope.subjects.iter().all(|own| own.folded() != subject.folded())
 }
 
+/// What a table says below its rows.
+#[derive(Clone, Copy)]
+struct Remarks<'r> {
+    behind: &'r [Behind],
+    gaps: &'r [Gap],
+    is_unknown_target: bool,
+}
+
 /// As many rows as fit into one answer. If there are more, the last line says so.
 async fn table(
     state: &AdmitState,
     sight: &Sight<'_>,
     filter: &AccessFilter,
-    behind: &[Behind],
+    remarks: Remarks<'_>,
     mut after: Option<AccessCursor>,
     mut rows: u32,
 ) -> Answered {
     let begun = Instant::now();
-    let mut table = csv::start();
+    let form = if matches!(filter.when, When::During { .. }) { csv::Form::Period } else { csv::Form::Moment };
+    let mut table = form.start();
     let rest = loop {
         let listed = page(state, sight, filter, after, rows.min(TABLE_PAGE)).await?;
-        table.extend(listed.items.iter().map(|access| csv::row(&json!(access))));
+        table.extend(listed.items.iter().map(|access| form.row(&json!(access))));
         rows = rows.saturating_sub(TABLE_PAGE);
         let Some(next) = listed.next_cursor else { break None };
         if rows == 0 || table.len() > TABLE_BYTES_MAX || begun.elapsed() > state.call_limit / 2 {
@@ -175,7 +207,9 @@ async fn table(
         }
         after = Some(AccessCursor::parse(&next).map_err(|why| problems::internal(&why))?);
     };
-    table.extend(behind.iter().map(csv::not_up_to_date));
+    table.extend(remarks.behind.iter().map(csv::not_up_to_date));
+    table.extend(remarks.gaps.iter().map(csv::not_complete));
+    table.extend((remarks.is_unknown_target && filter.when != When::Now).then(csv::unknown_target));
     table.extend(rest.map(|next| csv::unfinished(&next, "accesses")));
     Ok(answer::table("accesses.csv", table))
 }

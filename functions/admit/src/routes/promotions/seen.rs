@@ -18,6 +18,7 @@ use shared::read::values::promotions::{self, StoredPart};
 use shared::read::values::{self, LISTED_MAX, rollbacks};
 use shared::{Store, StoreError};
 
+use super::rolled_back;
 use crate::AdmitState;
 use crate::caller::sight::{About, Act, Sight};
 use crate::routes::access::proposals;
@@ -58,9 +59,10 @@ pub(super) async fn seen(state: &AdmitState, sight: &Sight<'_>, id: &str) -> Res
 
     let holds = marks::holds(&state.store).await.map_err(problems::store)?;
     let mut services: Vec<SentService> = proposals.iter().map(of_proposal).collect();
+    let mut undone = rolled_back::among(&state.store, sight, &requests).await.map_err(problems::store)?;
     for request in &requests {
         let holds = later_holds(&state.store, sight, request, &holds).await.map_err(problems::store)?;
-        services.push(SentService { holds, ..of_request(request) });
+        services.push(SentService { holds, rolled_back: undone.remove(&request.operation_id), ..of_request(request) });
     }
     services.sort_by(|a, b| (&a.service, a.id()).cmp(&(&b.service, b.id())));
 
@@ -176,5 +178,6 @@ fn of_proposal(proposal: &ProposalAnswer) -> SentService {
         may_decide: proposal.may_decide,
         may_withdraw: proposal.may_withdraw,
         holds: Vec::new(),
+        rolled_back: None,
     }
 }

@@ -106,16 +106,8 @@ struct Draft<'d> {
 }
 
 impl<'d> Draft<'d> {
-    /// A row has one value for each environment. So a second tag of an image gets another row.
     fn all_of(of: &'d BranchTable<'d>, line: &'d Line) -> Vec<Self> {
-        let mut drafts = vec![Self { of, line, key: &line.row.key, cells: Vec::new() }];
-        for cell in &line.cells {
-            match drafts.iter_mut().find(|draft| draft.cells.iter().all(|other| other.environment != cell.environment)) {
-                Some(draft) => draft.cells.push(cell),
-                None => drafts.push(Self { of, line, key: &of.table.key(cell).name, cells: vec![cell] }),
-            }
-        }
-        drafts
+        of.table.rows_of(line).into_iter().map(|(key, cells)| Self { of, line, key, cells }).collect()
     }
 
     /// The files that can override its values.

@@ -22,7 +22,7 @@ pub(super) async fn rollback(client: &Client, rollback: Rollback, typed: Vec<Str
     // A wrong id stops all, because the user may have meant another request.
     let mut ids = Vec::new();
     for id in &typed {
-        let id = request_id(client, id).await?;
+        let id = if rollback.services.contains_key(id) { id.clone() } else { request_id(client, id).await? };
         if !ids.contains(&id) {
             ids.push(id);
         }
@@ -30,7 +30,7 @@ pub(super) async fn rollback(client: &Client, rollback: Rollback, typed: Vec<Str
 
     let mut planned = Vec::new();
     let mut failures = Vec::new();
-    for id in ids {
+    for id in &ids {
         let (part, failure) = plan_one(client, &rollback, id).await;
         planned.push(part);
         failures.push(failure);
@@ -52,7 +52,8 @@ pub(super) async fn rollback(client: &Client, rollback: Rollback, typed: Vec<Str
         part.notes.iter().for_each(|note| screen.progress(note));
     }
     if !targets.is_empty() && !rollback.yes && !rollback.dry_run {
-        let question = format!("Roll back {}, and hold these keys against jobs", describe::counted(targets.len(), "request"));
+        let noun = if rollback.release.is_some() { "service" } else { "request" };
+        let question = format!("Roll back {}, and hold these keys against jobs", describe::counted(targets.len(), noun));
         agreed("this rolls back", async || Ok(question)).await?;
     }
 
@@ -64,15 +65,16 @@ pub(super) async fn rollback(client: &Client, rollback: Rollback, typed: Vec<Str
     if options.sending.wait && !dry_run {
         send_planned::wait(client, &options.sending, &mut outcomes, screen).await?;
     }
-    report(&outcomes, &options, release.as_deref(), screen)
+    report(&ids, &outcomes, &options, release.as_deref(), screen)
 }
 
 /// The rollback of one request, in the form in which a promotion sends its services.
-async fn plan_one(client: &Client, rollback: &Rollback, id: String) -> (PromotedService, Option<Failure>) {
-    let key = rollback.sending.key.as_ref().map(|key| send_planned::own_key(key, &id));
-    let checked = checked_plan(client, rollback, vec![("request", id.clone())], key.as_ref(), None).await;
+async fn plan_one(client: &Client, rollback: &Rollback, id: &str) -> (PromotedService, Option<Failure>) {
+    let name = rollback.services.get(id).map_or(id, String::as_str);
+    let key = rollback.sending.key.as_ref().map(|key| send_planned::own_key(key, name));
+    let checked = checked_plan(client, rollback, vec![("request", id.to_owned())], key.as_ref(), None).await;
     let mut part = PromotedService {
-        service: id,
+        service: name.to_owned(),
         state: State::Ready.into(),
         reason: None,
         notes: Vec::new(),
@@ -93,16 +95,17 @@ async fn plan_one(client: &Client, rollback: &Rollback, id: String) -> (Promoted
     }
 }
 
-fn report(outcomes: &[Outcome<'_>], options: &Options, release: Option<&str>, screen: &Screen) -> Result<(), Failure> {
-    let document = |outcome: &Outcome<'_>| {
-        let mut document = json!({ "undoes": outcome.service.service, "values": outcome.service.values, "notes": outcome.service.notes });
+fn report(ids: &[String], outcomes: &[Outcome<'_>], options: &Options, release: Option<&str>, screen: &Screen) -> Result<(), Failure> {
+    let noun = if release.is_some() { "service" } else { "request" };
+    let document = |(id, outcome): (&String, &Outcome<'_>)| {
+        let mut document = json!({ "undoes": id, "values": outcome.service.values, "notes": outcome.service.notes });
         outcome.add_to(&mut document, options);
         document
     };
     let good: Vec<&Outcome<'_>> = outcomes.iter().filter(|outcome| outcome.is_good()).collect();
-    let counted = describe::counted(good.len(), "request");
+    let counted = describe::counted(good.len(), noun);
 
-    screen.answer(&json!({ "rollbacks": outcomes.iter().map(document).collect::<Value>() }), |screen| {
+    screen.answer(&json!({ "rollbacks": ids.iter().zip(outcomes).map(document).collect::<Value>() }), |screen| {
         if good.is_empty() {
             return;
         }
@@ -116,5 +119,5 @@ fn report(outcomes: &[Outcome<'_>], options: &Options, release: Option<&str>, sc
             screen.say("The rollbacks are not done yet. The hold of each stays if its pipeline fails, but ends if it is rejected.");
         }
     });
-    outcome::result(outcomes, "the rollback", "request")
+    outcome::result(outcomes, "the rollback", noun)
 }

@@ -6,7 +6,7 @@ use model::ids::{Principal, SubjectId};
 use model::moment::Moment;
 use model::state::AccessStatus;
 
-use super::{AccessCursor, AccessFilter};
+use super::{AccessCursor, AccessFilter, When};
 use crate::error::StoreError;
 use crate::store::Store;
 
@@ -31,12 +31,12 @@ type Keys = BTreeSet<AccessCursor>;
 ///
 /// `own`: the names under which the accesses of the caller are stored.
 pub(super) async fn keys(store: &Store, filter: &AccessFilter, own: &[SubjectId]) -> Result<Option<Keys>, StoreError> {
-    match (&filter.scope, filter.at, filter.expires_before, filter.status) {
+    match (&filter.scope, filter.when, filter.expires_before, filter.status) {
         (Some(scope), ..) if scope.partitions.is_empty() => of_caller(store, &scope.requested_by, own).await,
         // The indexes contain only the present states.
-        (_, Some(_), ..) | (_, None, None, None | Some(AccessStatus::Active)) => Ok(None),
-        (_, None, None, Some(status)) => found(store, FIND_IN_STATE, (status, FEW + 1)).await,
-        (_, None, Some(end), status) => ending(store, end, status).await,
+        (_, When::At(_) | When::During { .. }, ..) | (_, When::Now, None, None | Some(AccessStatus::Active)) => Ok(None),
+        (_, When::Now, None, Some(status)) => found(store, FIND_IN_STATE, (status, FEW + 1)).await,
+        (_, When::Now, Some(end), status) => ending(store, end, status).await,
     }
 }
 
@@ -64,5 +64,5 @@ async fn ending(store: &Store, end: Moment, status: Option<AccessStatus>) -> Res
 
 async fn found(store: &Store, sql: &'static str, parameters: impl Into<mysql_async::Params>) -> Result<Option<Keys>, StoreError> {
     let rows = store.rows::<(String, String)>(sql, parameters).await?;
-    Ok((rows.len() <= FEW).then(|| rows.into_iter().map(|(subject, target)| AccessCursor { subject, target }).collect()))
+    Ok((rows.len() <= FEW).then(|| rows.into_iter().map(|(subject, target)| AccessCursor { subject, target, grant: None }).collect()))
 }

@@ -28,6 +28,7 @@ fn ending(granted_by: &OperationId) -> EndAbsent {
         person: None,
         reason: "gone".into(),
         compared: None,
+        landed_at: None,
     }
 }
 
@@ -76,7 +77,7 @@ async fn adopt(journey: &Journey, end_at_most: usize) -> Value {
 }
 
 async fn listed(journey: &Journey, at: Option<Moment>) -> Vec<String> {
-    let filter = AccessFilter { at, ..AccessFilter::default() };
+    let filter = AccessFilter { when: at.map(shared::read::access::access_list::When::At).unwrap_or_default(), ..AccessFilter::default() };
     let page = Page { after: None, limit: 100 };
     let found = accesses(&journey.relay.store, &filter, &page).await.expect("the database answers").items;
     found.iter().map(|access| format!("{} {}", access.subject_id, access.target_key)).collect()

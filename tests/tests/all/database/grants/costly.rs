@@ -55,6 +55,8 @@ async fn the_database_user_of_ops_can_run_every_action() {
     all.journey.forge.push_as("dora", "main", &[("access/a.yaml", Some("tag: v1\n"))], "By hand").await.expect("a push");
     assert_eq!(order(json!({"action": "try_rollback", "target_key": "new", "path": "access/a.yaml"})).await["outcome"], "done");
     assert_eq!(order(json!({"action": "get", "target_key": "new", "path": "access/a.yaml", "at": ["tag"]})).await["value"], "v1");
+    let change = json!({"edits": [{"path": "access/a.yaml", "at": ["tag"], "set": "v2"}]}).to_string();
+    assert_eq!(order(json!({"action": "try_change", "target_key": "new", "change": change})).await["doubts"], json!([]));
     let versions = [("access/staging/cart.yaml", Some("imageTag: v2\n")), ("access/prod/cart.yaml", Some("imageTag: v1\n"))];
     all.journey.forge.push_as("dora", "main", &versions, "By hand").await.expect("a push");
     assert_eq!(order(json!({"action": "plan_promotion", "target_key": "new"})).await["outcome"], "done");
@@ -62,6 +64,8 @@ async fn the_database_user_of_ops_can_run_every_action() {
     assert_eq!(promotion["services"][0]["state"], "ready");
     let deploy = json!({"action": "plan_deploy", "target_key": "new", "service": "cart", "environment": "prod", "version": "v3"});
     assert_eq!(order(deploy).await["edits"][0]["path"], "access/prod/cart.yaml");
+    let past = json!({"action": "deploys_at", "target_key": "new", "time": "2001-01-01T00:00:00Z"});
+    assert!(order(past).await["records_since"].is_string());
     assert_eq!(order(json!({"action": "adopt", "target_key": "new"})).await["after"]["adopted"], 1);
     all.journey.forge.git(&["branch", "next", "main"]).expect("a second branch");
     order(json!({"action": "set_partition", "partition": "next", "project": "acme/access", "target_branch": "next",

@@ -160,6 +160,9 @@ async fn the_list_of_each_past_moment_is_what_git_had() {
         order(&history.journey, "purge", json!({})).await;
         for (moment, in_git, steps) in &history.moments {
             assert_eq!(history.listed(&format!("at={moment}")).await, *in_git, "then, after {:#?}", &history.steps[..*steps]);
+            let end = model::moment::Moment::parse(moment).expect("a time").plus_us(1).to_rfc3339();
+            let during = history.listed(&format!("since={moment}&until={end}")).await;
+            assert_eq!(during, *in_git, "as a period, after {:#?}", &history.steps[..*steps]);
             compared += in_git.len() as u64;
         }
         purged += history.journey.world.count("grant_role").await;

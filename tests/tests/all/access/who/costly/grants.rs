@@ -75,7 +75,7 @@ async fn the_mark_of_break_glass_survives_an_extension_and_a_new_access_begins_a
         let listed = company.get(name, "/requests?break_glass=true&target=prod-db&limit=1").await;
         assert_eq!(listed.body["next_cursor"].is_string(), has_more, "{name}: {listed:?}");
     }
-    let table = ::admit::csv::row(&extended);
+    let table = ::admit::csv::Form::Moment.row(&extended);
     assert!(table.contains("\"bob@x.org\"") && table.ends_with(",\"outage\",\"true\",\"\",\"\",\"\",\"ann@x.org\"\r\n"), "{table}");
 
     assert!(returned(&company).await.is_null());

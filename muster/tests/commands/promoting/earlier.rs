@@ -1,0 +1,87 @@
+//! `muster deploys --at`, and the words of `muster accesses` about the past.
+
+use model::paths::SERVICES_FILE;
+use serde_json::{Value, json};
+
+use super::layouts::{INHERITING, LAYOUT};
+use super::{Shop, path};
+
+impl Shop {
+    async fn now(&self) -> String {
+        self.journey.world.scalar("SELECT DATE_FORMAT(CURRENT_TIMESTAMP(6), '%Y-%m-%dT%H:%i:%s.%fZ')", ()).await
+    }
+
+    /// A time between two reads of the branch that find the same head.
+    pub(super) async fn watched_time(&self) -> String {
+        self.expect("olga", "adopt -m read", 0, "").await;
+        let time = self.now().await;
+        self.expect("olga", "adopt -m read", 0, "").await;
+        time
+    }
+
+    fn head(&self) -> String {
+        self.journey.forge.git(&["rev-parse", "main"]).expect("a head").trim().to_owned()
+    }
+
+    async fn branch_at(&self, person: &str, time: &str) -> Value {
+        self.expect(person, &format!("deploys --at {time} --json"), 0, "").await.json()["branches"][0].clone()
+    }
+}
+
+#[tokio::test]
+async fn an_earlier_table_has_the_files_and_the_layout_of_its_commit() {
+    let shop = Shop::declaring(&[INHERITING[0], INHERITING[1], INHERITING[2], ("prod/mail", "imageTag: v7\n")]).await;
+    let (then, commit) = (shop.watched_time().await, shop.head());
+    let table = shop.expect("olga", "deploys", 0, "inherited").await.out;
+
+    shop.expect("olga", "set cart --env prod v9 --hold -m slow --wait", 0, "").await;
+    let mail = path("prod/mail");
+    let without_prod = LAYOUT.replace("staging, prod", "dev, staging");
+    let later = [(mail.as_str(), None), (SERVICES_FILE, Some(without_prod.as_str()))];
+    shop.journey.forge.push_as("dora", "main", &later, "By hand").await.expect("a push");
+    shop.expect("olga", "adopt -m read", 0, "").await;
+
+    let earlier = shop.expect("olga", &format!("deploys --at {then}"), 0, &format!("the branch was at commit {commit:.12}.")).await;
+    assert_eq!(earlier.out, table);
+    shop.expect("olga", &format!("deploys mail --at {then}"), 0, "mail\tprod\tv7").await;
+    shop.expect("olga", &format!("deploys male --at {then}"), 4, "mail").await;
+
+    // The shared file is not his, so he cannot tell what prod had inherited.
+    let of_cy = shop.branch_at("cy", &then).await;
+    let only = json!({ "environment": "staging", "path": path("staging/cart"), "key": "image.tag", "value": "v2", "is_inherited": false });
+    assert_eq!(json!([of_cy["commit"], of_cy["rows"][0]["values"], of_cy["rows"][1]]), json!([commit, [only], null]));
+    shop.expect("eve", &format!("deploys --at {then}"), 4, "no service that you may read").await;
+}
+
+#[tokio::test]
+async fn a_date_of_a_commit_counts_only_between_two_reads() {
+    let shop = Shop::new(&[("prod/cart", "imageTag: v1\n")]).await;
+    let first = shop.head();
+    shop.push("prod/cart", "imageTag: v2\n").await;
+    let second = shop.head();
+    let world = &shop.journey.world;
+    shop.watched_time().await;
+
+    // Muster saw the first commit long ago, and the second one only after a stop.
+    world.sql("DELETE FROM branch_head WHERE head_sha <> ?", (&second,)).await;
+    let long_ago = "INSERT INTO branch_head (project, target_branch, head_sha, at) SELECT project, target_branch, ?, '2020-01-01' FROM branch_position";
+    world.sql(long_ago, (&first,)).await;
+    world.sql("UPDATE branch_head SET earlier_sha = ?, earlier_at = '2020-02-01' WHERE head_sha = ?", (&first, &second)).await;
+    let seen =
+        world.scalar::<String>("SELECT DATE_FORMAT(MAX(at) - INTERVAL 1 MICROSECOND, '%Y-%m-%dT%H:%i:%s.%fZ') FROM branch_head", ()).await;
+
+    for (time, commit, doubt) in
+        [("2020-01-15", &first, None), ("2020-03-01", &first, Some(&second)), (seen.as_str(), &second, Some(&second))]
+    {
+        let branch = shop.branch_at("olga", time).await;
+        assert_eq!(json!([branch["commit"], branch["unseen_move"]["to_commit"]]), json!([commit, doubt]), "{time}");
+    }
+    shop.expect("olga", "deploys --at 2020-03-01", 0, "Muster is not sure: it saw").await;
+
+    let before = shop.expect("olga", "deploys cart --at 2019-01-01", 0, "Its records begin later, at 2020-01-01 00:00 UTC").await;
+    assert_eq!(before.out, "");
+    shop.expect("olga", "deploys --at 2999-01-01", 2, "is in the future").await;
+
+    shop.expect("olga", "accesses --target bd --since 1h", 0, "Muster knows no target bd").await;
+    shop.expect("olga", "accesses --at 2019-01-01 --csv", 0, "NOT COMPLETE: The records of the partition default begin").await;
+}
