@@ -43,14 +43,14 @@ const ONE: &[&str] = &["default"];
 const CORRUPTIONS: &[Corruption] = &[
     (
         "INSERT INTO merge_batch_member (batch_id, operation_id, position, outcome, evidence) \
-             SELECT 1, operation_id, 9, NULL, NULL FROM merge_batch_member WHERE outcome IS NULL",
+             SELECT (SELECT id FROM merge_batch WHERE status = 2), operation_id, 9, NULL, NULL FROM merge_batch_member WHERE outcome IS NULL",
         "I2.open",
         "SELECT CONCAT(operation_id) FROM operation WHERE subject_id = 'member'",
         ONE,
     ),
     (
         "INSERT INTO merge_batch_member (batch_id, operation_id, position, outcome, evidence) \
-             SELECT 2, operation_id, 9, 1, NULL FROM merge_batch_member WHERE outcome = 1",
+             SELECT (SELECT id FROM merge_batch WHERE status = 3), operation_id, 9, 1, NULL FROM merge_batch_member WHERE outcome = 1",
         "I2.merged",
         "SELECT CONCAT(operation_id) FROM operation WHERE subject_id = 'merged'",
         ONE,
@@ -128,7 +128,7 @@ const CORRUPTIONS: &[Corruption] = &[
         &["other"],
     ),
     (
-        "UPDATE operation SET status = 2, batch_id = 1 WHERE target_key = 'elsewhere'",
+        "UPDATE operation SET status = 2, batch_id = (SELECT MIN(id) FROM merge_batch) WHERE target_key = 'elsewhere'",
         "I11.in_batch",
         "SELECT CONCAT(operation_id) FROM operation WHERE target_key = 'elsewhere'",
         &["other"],
