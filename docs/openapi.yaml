@@ -857,7 +857,7 @@ paths:
         more, the last line says so and contains the `cursor` of the rest. `muster accesses --csv` gets all.
         For each item of `behind`, a line below the accesses begins with `NOT UP TO DATE`, and for each of `gaps` with `NOT COMPLETE`.
 
-        For a day or a period, each grant that was in force during it is an entry, from `since` to `ended_at`. So one access can have several.
+        With `since` or `until`, each grant that was in force during that period is an entry, from `since` to `ended_at`. So one access can have several.
         Their table has the further column `ended_at (UTC)`.
       parameters:
         - name: subject
@@ -882,7 +882,7 @@ paths:
         - name: at
           in: query
           description: >-
-            The accesses at this time, or during this day in UTC. Muster keeps the history of all accesses for ever. Of the
+            The accesses at this time. A day means its end in UTC. Muster keeps the history of all accesses for ever. Of the
             `attributes` of a grant that has ended, it keeps only the role.
           schema: { type: string }
           example: "2026-03-01T12:00:00Z"
@@ -925,7 +925,7 @@ paths:
                   is_partial: { type: boolean, description: The caller may not read each access that could fit the query. Otherwise omitted. }
                   is_unknown_target: { type: boolean, description: Muster has no record of `target`. Only for a caller who would see all its accesses. }
                   gaps:
-                    description: The parts of the wanted time that Muster has not seen. Omitted if there is none.
+                    description: The parts of the wanted time that Muster has not seen. Only on the first page, and omitted if there is none.
                     type: array
                     items: { $ref: "#/components/schemas/Gap" }
                   renamed_to:
@@ -1723,6 +1723,7 @@ components:
         candidates: { type: array, items: { type: string }, description: "Of `plan_promotion` and `plan_deploy`: what an unknown or ambiguous name may mean, or the images of a service with several." }
         edits: { type: array, items: { type: object, additionalProperties: true }, description: "Of `plan_deploy`: send them as `change.edits` of a change without `subject_id`." }
         commit: { type: string, description: "The commit whose files were read. `deploys_at` omits it for a time before Muster's records." }
+        time: { $ref: "#/components/schemas/Time", description: "Of `deploys_at`: the time of the answer. A day means its end in UTC, and today means now." }
         records_since: { $ref: "#/components/schemas/Time", description: "Of `deploys_at`, without `commit`: when the records begin." }
         unseen_move:
           description: "Of `deploys_at`: the branch has moved between these two reads. So `commit` is not sure, and was chosen by the dates of the commits."
@@ -1782,7 +1783,7 @@ components:
       properties:
         partition: { $ref: "#/components/schemas/PartitionKey" }
         since:
-          description: Null if the records begin at `until`. Otherwise the branch has moved between both times, while Muster did not watch it.
+          description: Null if the records are complete only from `until`. Otherwise the branch has moved between both times, while Muster did not watch it.
           $ref: "#/components/schemas/TimeOrNull"
         until: { $ref: "#/components/schemas/Time" }
     Doubt:
@@ -2896,7 +2897,7 @@ components:
             earlier_break_glass: { type: boolean, description: One of these grants was a break-glass request. Omitted if false. }
             expires_at: { $ref: "#/components/schemas/TimeOrNull" }
             ended_at:
-              description: Only for a day or a period. When a later grant replaced this one, or the access ended. Omitted while it is in force.
+              description: Only for a period. When a later grant replaced this one, or the access ended. Omitted while it is in force.
               $ref: "#/components/schemas/Time"
             operation_id:
               description: The request that granted it.

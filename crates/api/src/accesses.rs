@@ -27,7 +27,7 @@ pub struct AccessPage<Entry = Access> {
     /// Muster has no record of the wanted target. Only a caller who would see all its accesses learns that.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_unknown_target: bool,
-    /// The parts of the wanted time that Muster has not seen.
+    /// The parts of the wanted time that Muster has not seen. Only the first page has them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub gaps: Vec<Gap>,
 }
@@ -36,7 +36,7 @@ pub struct AccessPage<Entry = Access> {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Gap {
     pub partition: String,
-    /// `None`: the records begin at `until`. Otherwise the branch has moved between both times, while Muster did not watch it.
+    /// `None`: the records are complete only from `until`. Otherwise the branch has moved between both times, while Muster did not watch it.
     pub since: Option<String>,
     pub until: String,
 }
@@ -45,7 +45,7 @@ impl std::fmt::Display for Gap {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let Self { partition, since, until } = self;
         match since {
-            None => write!(f, "The records of the partition {partition} begin at {until}. Muster does not know who had access before."),
+            None => write!(f, "The records of the partition {partition} are complete only from {until}. An earlier access may be missing."),
             Some(since) => write!(
                 f,
                 "Muster did not watch the branch of the partition {partition} from {since} to {until}. \

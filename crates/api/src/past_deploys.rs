@@ -9,6 +9,7 @@ use crate::deploys::{Difference, Environment};
 pub struct DeploysAt {
     /// It names the branch.
     pub target_key: String,
+    /// A time, or a day.
     pub time: String,
     /// The `next_row` of the answer before.
     #[serde(default)]
@@ -33,6 +34,8 @@ pub struct PastDeploys {
 /// The head of the branch at that time.
 #[derive(Debug, Default, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PastHead {
+    /// A day means its end in UTC, and today means now.
+    pub time: String,
     /// `None`: the time lies before Muster's records.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub commit: Option<String>,

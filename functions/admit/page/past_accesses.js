@@ -24,12 +24,12 @@ function gapNotice({ partition, since, until }) {
   return element("p", { class: "notice" }, since
     ? [`Muster did not watch the branch of ${partition} from `, time(since), " to ", time(until),
       ". An access that began or ended then may be missing, or have another time."]
-    : [`The records of ${partition} begin on `, time(until), ". Muster does not know who had access before."]);
+    : [`The records of ${partition} are complete only from `, time(until), ". An earlier access may be missing."]);
 }
 
 /** @param {Access} access */
 function roleLine(access) {
-  const wasFound = access.adopted && access.since === access.first_since && !access.by_hand;
+  const wasFound = access.adopted && access.since === access.first_since && !access.by_hand && access.requested_by !== "muster:branch";
   return [
     personLink(access.subject_id), targetLink(access.target_key), attributesInWords(access.attributes),
     element("a", { href: `#/request/${access.operation_id}` }, wasFound && "before ", time(access.since)),

@@ -16,7 +16,7 @@ def sees_who_had_access_on_a_day(page: Page) -> None:
     today = day.get_attribute("max") or ""
     day.fill("2001-01-01")
     main.get_by_role("button", name="Show").click()
-    expect(main).to_contain_text(re.compile("The records of .* begin on"))
+    expect(main).to_contain_text(re.compile("The records of .* are complete only from"))
     expect(main).not_to_contain_text("Nobody had access")
 
     page.get_by_label("Last day").fill(today)

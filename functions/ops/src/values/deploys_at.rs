@@ -11,7 +11,6 @@ use api::past_deploys::{DeploysAt, PastDeploys, PastRow};
 use deploys::layout::ServiceLayout;
 use model::decide::values::stages::without_region;
 use model::ids::TargetKey;
-use model::moment::Moment;
 use model::rules::Identity;
 use pipeline::forge::ProjectRef;
 use pipeline::relay::Relay;
@@ -27,10 +26,9 @@ const ROWS_BYTES_MAX: usize = 3_000_000;
 pub async fn run(relay: &Relay, event: Event, caller: Option<&Identity>) -> Answered {
     let asked: DeploysAt = event.read()?;
     let target = valid("target_key", TargetKey::parse(asked.target_key.as_str()))?;
-    let time = valid("time", Moment::parse(&asked.time))?;
     let reach = read_reach(&relay.store, caller, &target).await?;
 
-    let head = Box::pin(head::at(relay, &reach.home, time)).await?;
+    let head = Box::pin(head::at(relay, &reach.home, &asked.time)).await?;
     let mut answer = PastDeploys { partition: reach.home.key.to_string(), head: head.clone(), ..PastDeploys::default() };
     let Some(commit) = &head.commit else { return Ok(OpsAnswer::done(&answer)) };
 

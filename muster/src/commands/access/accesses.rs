@@ -3,6 +3,8 @@
 use admit::csv;
 use api::accesses::Access;
 use clap::Args;
+use model::ids::Principal;
+use model::moment::Moment;
 use model::state::AccessStatus;
 use serde_json::Value;
 
@@ -53,14 +55,19 @@ pub struct Accesses {
 pub async fn accesses(client: &Client, wanted: Accesses, screen: &Screen) -> Result<(), Failure> {
     let end = wanted.expires_before.map(|when| from_now(&when)).transpose();
     let end = end.map_err(|why| Failure::new(Kind::Usage, format!("--expires-before {why}")))?;
+    // For the API, a day in `at` means only its end.
+    let (at, since, until) = match wanted.at {
+        Some(day) if Moment::parse(&day).is_err() => (None, Some(day.clone()), Some(day)),
+        at => (at, wanted.since, wanted.until),
+    };
     let filters = [
         ("subject", wanted.subject),
         ("target", wanted.target.clone()),
         ("partition", wanted.partition),
         ("status", wanted.status.map(|status| options::state(status, AccessStatus::IN_FORCE))),
-        ("at", wanted.at),
-        ("since", wanted.since),
-        ("until", wanted.until),
+        ("at", at),
+        ("since", since),
+        ("until", until),
         ("expires_before", end),
     ];
     let all = all_pages(client, &filters).await?;
@@ -122,7 +129,8 @@ fn row_for_people(access: &Access, served: &Served) -> [String; 7] {
 }
 
 fn row_of_period(access: &Access, served: &Served) -> [String; 7] {
-    let was_found = access.adopted && access.since == access.first_since && access.by_hand.is_none();
+    let has_commit = access.by_hand.is_some() || access.requested_by == Principal::branch().as_str();
+    let was_found = access.adopted && access.since == access.first_since && !has_commit;
     let planned_end = access.expires_at.as_deref().map(|end| format!(" (expires {})", minute(end))).unwrap_or_default();
     [
         access.subject_id.clone(),

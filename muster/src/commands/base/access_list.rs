@@ -2,7 +2,6 @@
 
 use admit::csv;
 use api::accesses::{Access, AccessPage, ReturningAccess};
-use model::moment::Moment;
 use serde_json::{Map, Value};
 
 use super::options;
@@ -26,13 +25,8 @@ pub fn access_table(all: &AccessPage<Value>, filters: &[(&'static str, Option<St
     table
 }
 
-/// A day is a period, too.
 pub fn is_period(filters: &[(&'static str, Option<String>)]) -> bool {
-    filters.iter().any(|(name, value)| match (*name, value) {
-        ("since" | "until", Some(_)) => true,
-        ("at", Some(time)) => Moment::parse(time).is_err(),
-        _ => false,
-    })
+    filters.iter().any(|(name, value)| matches!(*name, "since" | "until") && value.is_some())
 }
 
 /// All accesses that fit the filters, as the server wrote them. A partition is behind if any page says so.
@@ -62,7 +56,7 @@ pub async fn all_pages(client: &Client, filters: &[(&'static str, Option<String>
         all.renamed_to = page.renamed_to;
         all.is_partial = page.is_partial;
         all.is_unknown_target = page.is_unknown_target;
-        all.gaps = page.gaps;
+        all.gaps.extend(page.gaps);
         for behind in page.behind {
             if all.behind.iter().all(|known| known.partition != behind.partition) {
                 all.behind.push(behind);

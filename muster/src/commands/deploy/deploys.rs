@@ -15,7 +15,7 @@ use super::rows::{Line, Lines, read_lines, read_service, states};
 use crate::client::Client;
 use crate::client::failure::Failure;
 use crate::commands::base::repository::Served;
-use crate::moment::past_end;
+use crate::moment::past_day_or_time;
 use crate::screen::Screen;
 
 /// Services that one sentence names.
@@ -29,7 +29,7 @@ pub struct Deploys {
     #[arg(long)]
     differing: bool,
     /// Show what Git had at this time: 2h ago, 2027-01-31 (its end, in UTC) or a time with its zone
-    #[arg(long, value_name = "WHEN", value_parser = past_end)]
+    #[arg(long, value_name = "WHEN", value_parser = past_day_or_time)]
     at: Option<String>,
 }
 

@@ -83,5 +83,24 @@ async fn a_date_of_a_commit_counts_only_between_two_reads() {
     shop.expect("olga", "deploys --at 2999-01-01", 2, "is in the future").await;
 
     shop.expect("olga", "accesses --target bd --since 1h", 0, "Muster knows no target bd").await;
-    shop.expect("olga", "accesses --at 2019-01-01 --csv", 0, "NOT COMPLETE: The records of the partition default begin").await;
+    shop.expect("olga", "accesses --at 2019-01-01 --csv", 0, "NOT COMPLETE: The records of the partition default").await;
+    shop.expect("olga", &format!("deploys --at {seen:.10}"), 0, "cart\tprod\tv2").await;
+}
+
+#[tokio::test]
+async fn the_records_of_a_target_are_complete_only_from_its_adoption() {
+    let shop = Shop::new(&[]).await;
+    shop.journey.world.sql("UPDATE merge_partition SET created_at = '2020-01-01'", ()).await;
+    // Muster has not seen the commit of this entry.
+    shop.journey.world.sql("UPDATE merge_partition SET allowed_prefixes = '[\"envs/\"]'", ()).await;
+    shop.commit(&[("access/db/ann.json", "{}\n")]).await;
+    shop.watched_time().await;
+    shop.journey.world.sql("UPDATE merge_partition SET allowed_prefixes = '[\"access/\", \"envs/\"]'", ()).await;
+    let adopted = shop.watched_time().await;
+
+    shop.expect("olga", "accesses --target db --at 2021-01-01", 0, "are complete only from").await;
+    let today = shop.expect("olga", &format!("accesses --target db --at {adopted:.10}"), 0, "ann\tdb\tACTIVE").await;
+    assert_eq!(today.out.split('\t').count(), 12, "a day has the column for the end");
+    let since = shop.expect("olga", &format!("accesses --target db --since {adopted}"), 0, "ann\tdb").await;
+    assert!(!since.err.contains("complete"), "{since:?}");
 }

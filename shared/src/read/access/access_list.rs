@@ -34,6 +34,7 @@ use crate::read::view::{Page, from_json, from_optional_json};
 use crate::store::Store;
 pub use cursor::AccessCursor;
 pub use grants::{EarlierGrants, ExpiredGrant, expired_grants};
+pub use period::last_adoption;
 use statements::{BY_ALL, BY_KEYS, BY_SUBJECT, BY_TARGET, ByIndex, READ_IS_TO_COME};
 
 /// An access that is, or was, in force. Times are RFC 3339, in UTC, with microseconds.

@@ -196,7 +196,7 @@ async fn the_history_shows_who_had_access_at_a_given_time() {
     assert_eq!(of_bob, [vec![], vec!["ann".to_owned()]], "only the caller who asked at that time sees it");
     let today = &moments[4][..10];
     let days = [today, "2001-01-01"].map(|day| format!("at={day}"));
-    assert_eq!((scene.subjects(OLGA, &days[0]).await, scene.subjects(OLGA, &days[1]).await), (vec!["ann".to_owned(); 2], vec![]));
+    assert_eq!((scene.subjects(OLGA, &days[0]).await, scene.subjects(OLGA, &days[1]).await), (vec!["ann".to_owned()], vec![]));
 }
 
 #[tokio::test]

@@ -73,7 +73,7 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
     // This comes before the list, so the list has all that is not reported here.
     let mut behind = redact::behind(&sight, behind::of_accesses(&state.store).await.map_err(problems::store)?);
     behind.retain(|behind| filter.partition.as_ref().is_none_or(|partition| partition.as_str() == behind.partition));
-    let gaps = past::gaps(state, &filter).await.map_err(problems::store)?;
+    let gaps = if after.is_none() { past::gaps(state, &filter).await.map_err(problems::store)? } else { Vec::new() };
     let is_unknown_target = is_unknown_target(state, &filter).await.map_err(problems::store)?;
     if is_table {
         return table(state, &sight, &filter, Remarks { behind: &behind, gaps: &gaps, is_unknown_target }, after, limit).await;

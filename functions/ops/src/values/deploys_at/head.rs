@@ -6,25 +6,37 @@ use std::collections::BTreeMap;
 
 use api::past_deploys::{PastHead, UnseenMove};
 use api::values::NoValue;
-use model::moment::Moment;
+use model::moment::{Moment, Span};
 use pipeline::branch;
 use pipeline::forge::{Commit, ProjectRef};
 use pipeline::relay::Relay;
+use serde_json::Value;
 use shared::read::partitions::Partition;
 use shared::read::sweep::heads::{self, Around};
 
-use crate::answer::{Answered, Halt};
-use crate::event::wrong;
+use crate::answer::{Answered, Halt, OpsAnswer};
+use crate::event::{valid, wrong};
 use crate::values::get::refused;
 use crate::values::plan_promotion::unread;
 
-pub(super) async fn at(relay: &Relay, partition: &Partition, time: Moment) -> Answered<PastHead> {
+const DAY: Span = Span(24 * 60 * 60);
+
+/// A day means its end in UTC, and today means now.
+fn past_time(text: &str, now: Moment) -> Answered<Moment> {
+    let day = Moment::parse(&format!("{text}T00:00:00Z"));
+    let start = valid("time", day.clone().or_else(|_| Moment::parse(text)))?;
+    if start > now {
+        return Err(wrong("time", format!("{text} is in the future")));
+    }
+    Ok(if day.is_ok() { start.plus(DAY).plus_us(-1).min(now) } else { start })
+}
+
+pub(super) async fn at(relay: &Relay, partition: &Partition, time: &str) -> Answered<PastHead> {
     let store = &relay.store;
     let project = ProjectRef::of(&partition.settings);
     let now = branch::position(store, &project).await?.now;
-    if time > now {
-        return Err(wrong("time", format!("{} is in the future", time.to_rfc3339())));
-    }
+    let time = past_time(time, now)?;
+    let head = PastHead { time: time.to_rfc3339(), ..PastHead::default() };
 
     let mut around = heads::around(store, partition, time).await?;
     if around.after.is_none() {
@@ -34,12 +46,18 @@ pub(super) async fn at(relay: &Relay, partition: &Partition, time: Moment) -> An
 
     let (commit, unseen_move) = match around {
         Around { before: None, after } => {
-            return Ok(PastHead { records_since: Some(after.map_or(now, |first| first.at).to_rfc3339()), ..PastHead::default() });
+            return Ok(PastHead { records_since: Some(after.map_or(now, |first| first.at).to_rfc3339()), ..head });
         }
         Around { before: Some(before), after: Some(after) } if before.commit != after.commit => {
             let between =
                 relay.forge.commits_between(&project, &before.commit, &after.commit).await.map_err(|error| unread(error.into()))?;
             let commit = by_dates(&between, &after.commit, time).unwrap_or(&before.commit).to_owned();
+            // The records of 0.7.0 do not say on which branch a batch has merged.
+            if !relay.forge.is_on_target(&project, &commit).await.map_err(|error| unread(error.into()))? {
+                let why =
+                    format!("Muster is not sure of the head at that time, and the branch does not contain the probable commit {commit}");
+                return Err(Halt::Refused(OpsAnswer::refused(why, Value::Null)));
+            }
             let (since, until) = (before.at.to_rfc3339(), after.at.to_rfc3339());
             (commit, Some(UnseenMove { from_commit: before.commit, since, to_commit: after.commit, until }))
         }
@@ -54,7 +72,7 @@ pub(super) async fn at(relay: &Relay, partition: &Partition, time: Moment) -> An
             format!("the head was the commit {commit}, which the forge no longer has"),
         )));
     }
-    Ok(PastHead { commit: Some(commit), records_since: None, unseen_move })
+    Ok(PastHead { commit: Some(commit), unseen_move, ..head })
 }
 
 /// The newest of these commits that is not later than `time`, among `tip` and its first parents. Other parents were never the head.

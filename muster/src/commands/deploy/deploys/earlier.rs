@@ -22,7 +22,7 @@ pub(super) async fn show(client: &Client, wanted: &Deploys, time: &str, screen: 
     let mut branches = read_branches(client, &served, time).await?;
     let label = |branch: &PastDeploys| served.label(Some(&branch.partition));
     for branch in &branches {
-        screen.progress(&in_words(&branch.head, &label(branch), time));
+        screen.progress(&in_words(&branch.head, &label(branch)));
         branch.layout_problems.iter().for_each(|problem| screen.progress(&format!("Warning: {problem}")));
     }
 
@@ -43,7 +43,7 @@ pub(super) async fn show(client: &Client, wanted: &Deploys, time: &str, screen: 
         label(branch).add_to(&mut document);
         document
     };
-    let answer = json!({ "at": time, "branches": branches.iter().map(document).collect::<Value>() });
+    let answer = json!({ "branches": branches.iter().map(document).collect::<Value>() });
     let lines = lines_of(&branches);
     let environments: BTreeSet<Environment> = branches.into_iter().flat_map(|branch| branch.environments).collect();
     screen.answer(&answer, |screen| {
@@ -74,13 +74,13 @@ async fn read_branches(client: &Client, served: &Served, time: &str) -> Result<V
 }
 
 async fn read_branch(client: &Client, target: &str, time: &str) -> Result<PastDeploys, Failure> {
-    let read = async |first_row: usize| {
-        let order = DeploysAt { target_key: target.to_owned(), time: time.to_owned(), first_row };
+    let read = async |time: String, first_row: usize| {
+        let order = DeploysAt { target_key: target.to_owned(), time, first_row };
         client.read_order::<PastDeploys>(&order).await.map(|answer| answer.typed).map_err(present::explained)
     };
-    let mut branch = read(0).await?;
+    let mut branch = read(time.to_owned(), 0).await?;
     while let Some(first_row) = branch.next_row {
-        let more = read(first_row).await?;
+        let more = read(branch.head.time.clone(), first_row).await?;
         branch.rows.extend(more.rows);
         branch.environments.extend(more.environments);
         branch.next_row = more.next_row;
@@ -125,9 +125,9 @@ fn line(row: &PastRow, label: Label) -> Line {
     Line { row, label }
 }
 
-fn in_words(head: &PastHead, label: &Label, time: &str) -> String {
+fn in_words(head: &PastHead, label: &Label) -> String {
     let branch = label.words().unwrap_or_else(|| "the branch".to_owned());
-    let time = at(time);
+    let time = at(&head.time);
     let Some(commit) = &head.commit else {
         let first = at(head.records_since.as_deref().unwrap_or_default());
         return format!("Muster does not know what {branch} had at {time}. Its records begin later, at {first}.");

@@ -1,6 +1,9 @@
-//! Pages of the list of a period. The statements order only the accesses, and a page can begin and end among the grants of one.
+//! The list of a period: from when it is complete, and its pages.
+//!
+//! The statements order only the accesses, and a page can begin and end among the grants of one.
 
-use model::ids::{SubjectId, TargetKey};
+use model::ids::{PartitionKey, Principal, SubjectId, TargetKey};
+use model::moment::Moment;
 use serde_json::json;
 
 use super::statements::BY_KEYS;
@@ -9,6 +12,25 @@ use crate::error::StoreError;
 use crate::read::spellings;
 use crate::read::view::Page;
 use crate::store::Store;
+
+/// The ids of requests are in the order of their times. Muster knows the commit of each entry that it records by itself.
+const READ_LAST_ADOPTION: &str = "/* access_list.read_last_adoption */ SELECT adopted.settled_at FROM audit_record record FORCE INDEX (PRIMARY) \
+    STRAIGHT_JOIN operation adopted FORCE INDEX (PRIMARY) ON adopted.operation_id = record.operation_id \
+    LEFT JOIN hand_edit edit FORCE INDEX (PRIMARY) ON edit.operation_id = adopted.operation_id \
+    WHERE record.dedup_key > 'adopt:' AND record.dedup_key < 'adopt;' AND adopted.partition_key = ? \
+        AND (? IS NULL OR adopted.target_key = ?) AND adopted.changes = 0 AND adopted.settled_at IS NOT NULL \
+        AND adopted.requested_by NOT IN (?, ?) AND edit.commit_sha IS NULL AND edit.carried_from IS NULL \
+    ORDER BY record.dedup_key DESC LIMIT 1";
+
+/// When `adopt` last found an access whose start Muster does not know. The lists of earlier times lack it.
+pub async fn last_adoption(store: &Store, partition: &PartitionKey, target: Option<&TargetKey>) -> Result<Option<Moment>, StoreError> {
+    let target = match target {
+        Some(target) => Some(spellings::target(store, target).await?),
+        None => None,
+    };
+    let params = (partition, target.clone(), target, Principal::muster(), Principal::branch());
+    Ok(store.first::<(Moment,)>(READ_LAST_ADOPTION, params).await?.map(|(at,)| at))
+}
 
 /// The entries of this page, and one more if another page follows.
 ///

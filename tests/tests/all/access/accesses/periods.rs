@@ -1,4 +1,4 @@
-//! `GET /accesses` for a day or a period, and what it says about the times that Muster has not seen.
+//! `GET /accesses` for a period, and what it says about the times that Muster has not seen.
 
 use model::moment::Moment;
 use shared::transactions::sweep::advance_branch::AdvanceBranch;
@@ -121,7 +121,7 @@ async fn an_answer_names_the_times_in_which_the_branch_moved_unwatched() {
     }
 
     for (query, starts) in [
-        ("at=2021-01-01", &["09:01", "10:00"][..]),
+        ("since=2021-01-01&until=2021-01-01", &["09:01", "10:00"][..]),
         ("at=2021-01-01T09:30:00Z", &["09:01"]),
         ("at=2021-01-01T09:00:30Z", &[]),
         ("at=2021-01-02", &[]),

@@ -4,7 +4,7 @@ use adapters::problem::Problem;
 use api::accesses::Gap;
 use model::moment::{Moment, Span};
 use shared::StoreError;
-use shared::read::access::access_list::{AccessFilter, When, is_to_come};
+use shared::read::access::access_list::{AccessFilter, When, is_to_come, last_adoption};
 use shared::read::partitions::{Partition, with_removed};
 use shared::read::sweep::heads;
 use shared::store::Store;
@@ -20,17 +20,14 @@ const OPEN_END: &str = "9999-12-31T00:00:00Z";
 
 /// The parameters `at`, `since` and `until`.
 pub(super) struct Times {
-    at: Option<When>,
+    at: Option<Moment>,
     since: Option<Moment>,
     until: Option<Moment>,
 }
 
 impl Times {
     pub fn of(query: &mut Query) -> Self {
-        let at = query.optional("at", |text| {
-            let (since, until) = (start(text)?, end(text)?);
-            Ok(if since == until { When::At(since) } else { When::During { since, until } })
-        });
+        let at = query.optional("at", |text| moment(text, "T23:59:59.999999Z"));
         Self { at, since: query.optional("since", start), until: query.optional("until", end) }
     }
 
@@ -38,7 +35,7 @@ impl Times {
         let wrong = |parameter: &str, says: &str| problems::invalid(vec![problems::of_parameter(parameter, says)]);
         let (parameter, when) = match self {
             Self { at: None, since: None, until: None } => return Ok(When::Now),
-            Self { at: Some(when), since: None, until: None } => ("at", when),
+            Self { at: Some(at), since: None, until: None } => ("at", When::At(at)),
             Self { at: Some(_), .. } => return Err(wrong("at", ": send either at, or since and until")),
             Self { at: None, since, until } => {
                 let open_end = || Moment::parse(OPEN_END).unwrap_or_default();
@@ -90,7 +87,10 @@ pub(super) async fn gaps(state: &AdmitState, filter: &AccessFilter) -> Result<Ve
             since: since.map(Moment::to_rfc3339),
             until: until.to_rfc3339(),
         };
-        gaps.extend(first_record(partition, &all).filter(|first| since < *first).map(|first| gap(None, first)));
+        // The time of one target would show that it has an access.
+        let sees_target = filter.scope.as_ref().is_none_or(|scope| scope.partitions.contains(&partition.key));
+        let adopted = last_adoption(&state.store, &partition.key, filter.target.as_ref().filter(|_| sees_target)).await?;
+        gaps.extend(first_record(partition, &all).max(adopted).filter(|first| since < *first).map(|first| gap(None, first)));
         let unwatched = heads::unwatched(&state.store, partition, since, until).await?;
         gaps.extend(unwatched.into_iter().map(|(since, until)| gap(Some(since), until)));
     }
