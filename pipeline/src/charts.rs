@@ -6,6 +6,7 @@ use api::doubts::{Doubt, Doubts};
 use deploys::charts::{self, Dependency};
 use deploys::doubts::FollowedChart;
 use deploys::inheritance::Texts;
+use futures_util::future::try_join_all;
 use model::files::Kind;
 use model::paths::{file_name, is_generated};
 
@@ -14,6 +15,7 @@ use crate::forge::{At, Depth, FolderEntry, ForgeResult};
 
 /// Of a chart with more templates, Muster reads none.
 const TEMPLATES_MAX: usize = 200;
+const FOLDERS_AT_ONCE: usize = 4;
 
 /// A `Chart.yaml` whose dependencies get new versions.
 pub struct ChartChange<'c> {
@@ -69,19 +71,30 @@ async fn versions_among(at: At<'_>, entries: &[FolderEntry], dependency: &Depend
 /// # Errors
 /// The forge did not answer.
 pub async fn other_defaults(at: At<'_>, tags: &BTreeSet<FollowedChart>) -> ForgeResult<BTreeMap<FollowedChart, Doubt>> {
-    let mut by_folder = BTreeMap::<String, Vec<&FollowedChart>>::new();
-    for tag in tags {
-        by_folder.entry(tag.folder()).or_default().push(tag);
+    let folders = Vec::from_iter(tags.iter().map(FollowedChart::folder).collect::<BTreeSet<_>>());
+    let mut listed = BTreeMap::new();
+    for some in folders.chunks(FOLDERS_AT_ONCE) {
+        let lists: Vec<_> = some.iter().map(|folder| templates_in(at, folder)).collect();
+        listed.extend(some.iter().zip(try_join_all(lists).await?));
     }
 
+    // Many charts have the same templates.
+    let paths: BTreeMap<&String, &String> = listed.values().flatten().map(|entry| (&entry.blob_id, &entry.path)).collect();
+    let files: Vec<(String, String)> = paths.iter().map(|(id, path)| ((*path).clone(), (*id).clone())).collect();
+    let read = texts(at, &files).await?;
+    let by_id: BTreeMap<&String, &str> = files.iter().zip(&read).filter_map(|((_, id), text)| Some((id, text.as_deref().ok()?))).collect();
+
     let mut doubts = BTreeMap::new();
-    for (folder, tags) in by_folder {
-        let entries = at.forge.list_folder(at.project, at.commit, &folder, Depth::All).await?;
-        let files: Vec<(String, String)> =
-            entries.into_iter().filter(|entry| entry.kind == Kind::File).map(|entry| (entry.path, entry.blob_id)).collect();
-        let read = if files.len() > TEMPLATES_MAX { Vec::new() } else { texts(at, &files).await? };
-        let templates: Vec<&str> = read.iter().filter_map(|text| text.as_deref().ok()).collect();
-        doubts.extend(tags.into_iter().filter_map(|tag| Some((tag.clone(), tag.doubt(&templates)?))));
+    for tag in tags {
+        let templates: Vec<&str> = listed[&tag.folder()].iter().filter_map(|entry| by_id.get(&entry.blob_id).copied()).collect();
+        doubts.extend(tag.doubt(&templates).map(|doubt| (tag.clone(), doubt)));
     }
     Ok(doubts)
+}
+
+/// Helm only prints `NOTES.txt`.
+async fn templates_in(at: At<'_>, folder: &str) -> ForgeResult<Vec<FolderEntry>> {
+    let mut entries = at.forge.list_folder(at.project, at.commit, folder, Depth::All).await?;
+    entries.retain(|entry| entry.kind == Kind::File && file_name(&entry.path) != "NOTES.txt");
+    Ok(if entries.len() > TEMPLATES_MAX { Vec::new() } else { entries })
 }

@@ -22,7 +22,7 @@ use crate::outline::kustomize_image;
 pub use environments::Environments;
 pub use templates::FollowedChart;
 pub(crate) use uses::Use;
-pub use uses::other_uses;
+pub use uses::{is_of_one_service, other_uses};
 
 /// A version that Flux ignores if a key beside it has a certain value.
 struct Ignored {

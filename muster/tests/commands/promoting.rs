@@ -247,7 +247,7 @@ async fn the_services_that_differ_are_promoted_in_one_merge_request() {
 
     // No round may start between the two admissions.
     shop.journey.world.sql("UPDATE merge_partition SET min_requests = 2, max_wait_s = 3600", ()).await;
-    let done = shop.promote("olga", "--all --yes --wait --json -m release", 1, "cart/values.yaml image.tag 1.9 → 1.10").await.json();
+    let done = shop.promote("olga", "--all --yes --wait --json -m release", 0, "cart/values.yaml image.tag 1.9 → 1.10").await.json();
     let services = done["services"].as_array().expect("a list");
     let results: Vec<_> = services.iter().map(|one| json!([one["service"], one["state"], one["merged"]["status"]])).collect();
     assert_eq!(json!(results), json!([["cart", "ready", "MERGED"], ["mail", "ready", "MERGED"], ["new", "missing", null]]));

@@ -1,6 +1,6 @@
 //! Finds the doubts that only the other files of a declared environment show.
 //!
-//! The sender of a change may not be allowed to read these files. So a doubt has neither their paths nor their values.
+//! The sender of a change may not be allowed to read these files. So a doubt has none of their paths, keys and values.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,6 +22,7 @@ use crate::file_names::is_kustomization;
 use crate::inheritance::{Readers, Texts};
 use crate::layout::Chain;
 use crate::leaves::{keys_of, name_of};
+use crate::outline::kustomize_image;
 use crate::promotion::image_at;
 use crate::table::{Cell, Line, Table, slot_of};
 use crate::versions::{whole_value, without_name};
@@ -73,8 +74,9 @@ impl Readers {
         for FileEdit { path, edit } in edits.iter().filter(|file| matches!(file.edit.action, Action::Set(_))) {
             let chains = chains_with(&table, path);
             let has_later_files = chains.iter().all(|chain| chain.after(path).iter().any(exists));
-            let has_kustomization = chains.iter().flat_map(|chain| &chain.files).any(|file| is_kustomization(file));
-            let is_unclear_version = KeyKind::of_place(&edit.at).selects_release() && (has_kustomization || with_equal_tags.contains(path));
+            let may_meet_patch =
+                kustomize_image(edit).is_none() && chains.iter().flat_map(|chain| &chain.files).any(|file| is_kustomization(file));
+            let is_unclear_version = KeyKind::of_place(&edit.at).selects_release() && (may_meet_patch || with_equal_tags.contains(path));
             if has_later_files || is_unclear_version || may_be_ignored(edit) {
                 wanted.extend(chains.into_iter().flat_map(Chain::paths));
             }
@@ -223,6 +225,10 @@ impl<'e> Environments<'e> {
             self.after.cells(chain).into_iter().filter(|(other, its)| {
                 other.service == line.service && has_old(&self.after, its) && stages(&self.after, its) == own_stages
             });
-        left_behind(&ChangedPlace(Some(&file.edit)).in_words(&file.path), staying.map(|(other, _)| other.row.key.clone()))
+        let named = |(_, its): (&Line, &Cell)| match self.after.table.written_key(its) {
+            key if key.path == file.path => key.name.clone(),
+            _ => format!("a key in another file of {}", without_region(&chain.environment)),
+        };
+        left_behind(&ChangedPlace(Some(&file.edit)).in_words(&file.path), staying.map(named).collect::<BTreeSet<_>>().into_iter())
     }
 }

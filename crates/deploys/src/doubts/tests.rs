@@ -7,7 +7,7 @@ use model::secrets::Patterns;
 use places::Places;
 use serde_json::{Value, json};
 
-use super::{ignored_field, of_edits, other_uses};
+use super::{ignored_field, is_of_one_service, of_edits, other_uses};
 use crate::file::File;
 
 fn set(at: Value, value: &str) -> Edit {
@@ -26,7 +26,7 @@ fn doubts_in(path: &str, text: &str, edits: &[&Edit]) -> String {
     let places = places();
     let file = File::new(path, text, &places, Patterns::NONE, None);
     let mut doubts = of_edits(&file, edits);
-    doubts.extend(other_uses(&file, edits, edits, None));
+    doubts.extend(other_uses(&file, edits, edits, is_of_one_service(path, None)));
     api::doubts::in_words(&doubts)
 }
 
@@ -94,5 +94,7 @@ fn two_keys_in_the_values_of_one_service_are_uses_of_one_image() {
     let text = "api: {image: {repository: r/shop, tag: v1}}\nworker: {image: {repository: r/shop, tag: v1}}";
     let api = set(json!(["api", "image", "tag"]), "v2");
     assert!(doubts_in("envs/prod/shop/values.yaml", text, &[&api]).contains("as worker.image.tag, which would stay behind"));
-    assert_eq!(doubts_in("envs/prod/values.yaml", text, &[&api]), "");
+    for path in ["envs/prod/values.yaml", "values-prod.yaml"] {
+        assert_eq!(doubts_in(path, text, &[&api]), "", "{path}");
+    }
 }

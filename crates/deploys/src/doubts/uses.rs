@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use api::doubts::{Code, Doubt, Doubts};
 use edits::images::{ImageRef, KeyKind};
 use edits::{Action, Edit};
+use model::decide::values::environments::rows;
 use model::decide::values::stages::stage;
 use model::paths::file_name;
 use model::request::ChangedPlace;
@@ -88,10 +89,10 @@ pub(super) fn stages_in(names: &str) -> BTreeSet<&'static str> {
 }
 
 /// Whether the layout says so. Without it, that is a file of values whose path names a service.
-fn is_of_one_service(path: &str, layout: Option<&ServiceLayout>) -> bool {
+pub fn is_of_one_service(path: &str, layout: Option<&ServiceLayout>) -> bool {
     match layout.filter(|layout| layout.declared(path).is_some()) {
         Some(layout) => !layout.readers(path).is_empty(),
-        None => file_name(path).contains("values") && name_of_file(path).is_some(),
+        None => file_name(path).contains("values") && rows(&[(path, "")]).first().is_some_and(|(row, _)| name_of_file(&row.path).is_some()),
     }
 }
 
@@ -103,7 +104,7 @@ pub(super) fn left_behind(changed: &str, staying: impl Iterator<Item = String>) 
 }
 
 /// A doubt for each image of which `own` changes only some uses. `file` has the text before them, and `all` each edit that lands with them.
-pub fn other_uses(file: &File<'_>, own: &[&Edit], all: &[&Edit], layout: Option<&ServiceLayout>) -> Doubts {
+pub fn other_uses(file: &File<'_>, own: &[&Edit], all: &[&Edit], is_one_service: bool) -> Doubts {
     let mut doubts = Doubts::new();
     let tags = Vec::from_iter(own.iter().filter(|edit| matches!(KeyKind::of_place(&edit.at), KeyKind::Tag | KeyKind::Image)));
     if tags.is_empty() {
@@ -112,7 +113,6 @@ pub fn other_uses(file: &File<'_>, own: &[&Edit], all: &[&Edit], layout: Option<
 
     for group in file.uses() {
         let Some(changed) = group.iter().find(|one| tags.iter().any(|edit| one.is_changed_by(edit))) else { continue };
-        let is_one_service = is_of_one_service(file.path, layout);
         let together = group.iter().filter(|other| is_one_service || changed.belongs_to(other));
         let staying = together.filter(|other| !all.iter().any(|edit| edits::collide(edit, &other.place)));
         let named = ChangedPlace(Some(&changed.place)).in_words(file.path);

@@ -133,7 +133,7 @@ impl<'p> Planner<'p> {
             expects: Vec::new(),
             notes: service.notes.clone(),
             doubts: service.doubts.clone(),
-            followed_charts: BTreeSet::new(),
+            followed_charts: service.followed_charts.clone(),
             undeclared_charts: Vec::new(),
             has_version_in_both: false,
             other_image: None,

@@ -13,6 +13,7 @@ use super::left::unreached;
 use super::pairs::{Lacking, Pair, Service, Version, Writing, place_of, version_in};
 use crate::app_version::is_empty;
 use crate::differences::sources_for;
+use crate::doubts::FollowedChart;
 use crate::layout::{Chain, Part};
 use crate::outline;
 use crate::table::{Cell, Flaw, Layers, Line, Table, slot_of};
@@ -85,6 +86,7 @@ impl Pairing<'_> {
                 .lacking
                 .extend(inheriting.iter().filter_map(|chain| Some((chain.files.last()?.clone(), lacking_in(&chain.environment)))));
         }
+        service.may_inherit_all |= !inheriting.is_empty();
         service.is_named_by_path |= part.service().is_some();
 
         let presence = service.presence.get_or_insert([false; 2]);
@@ -168,6 +170,11 @@ impl Pairing<'_> {
 
         for cell in to {
             if let Some(pair) = from.first().and_then(|source| self.own_app_version(source, cell)) {
+                if version_in(table.key(from[0])) != version_in(table.key(cell)) {
+                    let tags =
+                        [(&pair.from, from[0]), (&pair.to, cell)].map(|(chart, cell)| (chart, table.written_key(cell).place.as_ref()));
+                    service.followed_charts.extend(tags.into_iter().filter_map(|(chart, tag)| Some(FollowedChart::new(&chart.path, tag?))));
+                }
                 service.versions.push(Version { pair, is_sure, sides: sides.clone(), writing: Writing::InPlace });
                 continue;
             }

@@ -1,5 +1,6 @@
 //! Keeps `Chart.lock` in step with the dependencies of `Chart.yaml`. Helm refuses a lock that does not fit them.
 
+use api::doubts::Doubts;
 use edits::Edit;
 use model::decide::values::Kept;
 use model::request::FileEdit;
@@ -35,6 +36,16 @@ pub(super) fn copies(values: &[Copied], files: &Files<'_>, direction: Direction<
     Ok(copies)
 }
 
+/// A doubt for each lock among `values` that is outdated in the source already.
+pub(super) fn outdated(values: &[Copied], files: &Files<'_>) -> Doubts {
+    let doubt = |copied: &Copied| {
+        let Pair { from, to } = &copied.pair;
+        let lock = values.iter().find(|other| lock_of(&to.path).as_ref() == Some(&other.pair.to.path))?;
+        charts::unfit_lock(&to.path, file(&from.path, files)?.text, file(&lock.pair.from.path, files)?.text)
+    };
+    values.iter().filter(|copied| is_of_dependencies(copied.place())).filter_map(doubt).collect()
+}
+
 fn of_lock(copied: &Copied, values: &[Copied], lock: &str, files: &Files<'_>) -> Option<Vec<Copied>> {
     let text = |path: &str| file(path, files).map(|file| file.text);
 
@@ -47,7 +58,7 @@ fn of_lock(copied: &Copied, values: &[Copied], lock: &str, files: &Files<'_>) ->
 
     let source = lock_of(&copied.pair.from.path)?;
     // The source's own lock may be outdated.
-    if !charts::fits(text(&source)?, &edited) {
+    if charts::fits(text(lock)?, text(chart)?) && !charts::fits(text(&source)?, &edited) {
         return None;
     }
 

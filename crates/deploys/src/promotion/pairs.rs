@@ -10,6 +10,7 @@ use model::request::FileEdit;
 
 use super::layers::Layered;
 use super::{Direction, declared, guessed, objects, uncompared};
+use crate::doubts::FollowedChart;
 use crate::file_names::lock_of;
 use crate::layout::Part;
 use crate::services::{self, UnclearName};
@@ -47,6 +48,10 @@ pub struct Service {
     pub(super) compared_entries: BTreeSet<usize>,
     /// The team has declared the service. If the source has it, and if the destination has it.
     pub(super) presence: Option<[bool; 2]>,
+    /// The destination has no file of its own, but may run the service from a shared one.
+    pub(super) may_inherit_all: bool,
+    /// The empty tags by which an `appVersion` that is copied reaches an image.
+    pub(super) followed_charts: BTreeSet<FollowedChart>,
     /// Why Muster cannot tell what to copy.
     pub(super) obstacle: Option<String>,
     pub(super) doubts: Doubts,

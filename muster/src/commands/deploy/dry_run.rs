@@ -155,7 +155,7 @@ fn check_doubtful_texts(change: &Change, base: &BaseFiles, screen: &Screen) -> R
     Ok(())
 }
 
-/// These need no server.
+/// These need no server. Only the server knows whether a file belongs to one service.
 fn doubts_in_files(change: &Change, base: &BaseFiles, rendered: &Rendered) -> Doubts {
     let places = Places::of_path_template("access/{target_key}/{subject_id}.json");
     let mut doubts = Doubts::new();
@@ -166,7 +166,7 @@ fn doubts_in_files(change: &Change, base: &BaseFiles, rendered: &Rendered) -> Do
         let [before, after] =
             [before, file.content.as_deref()].map(|text| File::new(&file.path, text.unwrap_or_default(), &places, Patterns::NONE, format));
         doubts.extend(of_edits(&after, &edits));
-        doubts.extend(other_uses(&before, &edits, &edits, None));
+        doubts.extend(other_uses(&before, &edits, &edits, false));
     }
     doubts
 }

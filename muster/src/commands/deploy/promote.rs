@@ -21,7 +21,7 @@ pub struct Promote {
     /// The services, as `muster deploys` names them
     #[arg(value_name = "SERVICE", required_unless_present = "all", conflicts_with = "all")]
     services: Vec<String>,
-    /// Promote each service of the source
+    /// Promote each service that both environments have
     #[arg(long)]
     all: bool,
     /// The environment that has the versions
@@ -157,10 +157,9 @@ fn obstacle(service: &PromotedService, may_be_missing: bool, is_for_all: bool) -
     let reason = service.reason.clone()?;
     Some(match service.state.known() {
         Some(State::Missing) if may_be_missing => return None,
-        Some(State::Missing) if is_for_all => Failure::new(
-            Kind::No,
-            format!("{reason}; add it by a commit, or declare the service only for its environments. To accept that, add --anyway"),
-        ),
+        Some(State::Missing) if is_for_all => {
+            Failure::new(Kind::No, format!("{reason}; add that by a commit, or name the other services. To accept that, add --anyway"))
+        }
         Some(State::Missing) => Failure::new(Kind::NotFound, reason),
         Some(State::Unapplied) => Failure::new(Kind::No, format!("{reason}; to promote it anyway, add --unapplied")),
         Some(State::RolledBack) => Failure::new(Kind::No, format!("{reason}; to promote it anyway, add --rolled-back")),

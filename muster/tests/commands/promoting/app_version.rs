@@ -117,6 +117,10 @@ async fn environments_with_their_own_charts_keep_their_empty_tags() {
     assert!(shop.renders("apps/shop/prod") == "2.0.0" && !promoted.err.contains("image.tag"), "{promoted:?}");
     shop.expect("olga", "rollback shop --env prod --yes --wait", 0, "2.0.0 → 1.0.0").await;
     assert_eq!(shop.renders("apps/shop/prod"), "1.0.0");
+
+    shop.expect("olga", "release shop --env prod", 0, "Released").await;
+    shop.commit(&[("apps/shop/prod/templates/deployment.yaml", r#"image: shop:{{ .Values.image.tag | default "latest" }}"#)]).await;
+    shop.promote("olga", "shop --yes --rolled-back", 1, "may not stand for the appVersion of apps/shop/prod/Chart.yaml").await;
 }
 
 #[tokio::test]

@@ -206,4 +206,9 @@ async fn an_outdated_lock_of_the_source_is_not_promoted() {
     let shop = Shop::with_charts(&[chart("prod", "1.0.0"), chart("staging", "2.0.0")]).await;
     shop.commit_files(&chart("staging", "3.0.0")[..1]).await;
     shop.promote("olga", "shop --yes", 1, "staging has no lock that fits them").await;
+
+    // Such a team may make its locks when it deploys.
+    shop.commit_files(&chart("prod", "1.1.0")[..1]).await;
+    shop.promote("olga", "shop --yes --rolled-back", 1, "Chart.lock would not fit the dependencies").await;
+    shop.promote("olga", "shop --yes --rolled-back --anyway --wait", 0, "Promoted 1 service").await;
 }

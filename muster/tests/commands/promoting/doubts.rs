@@ -139,7 +139,7 @@ async fn set_and_its_dry_run_look_at_the_other_files_of_the_environment() {
 
     for options in ["--dry-run", "--wait"] {
         shop.expect("olga", &set("base/cart", options), 1, "another file overrides it in prod, staging").await;
-        shop.expect("cy", &set("prod/cart", options), 1, "as job.image.tag, which would stay behind").await;
+        shop.expect("cy", &set("prod/cart", options), 1, "as a key in another file of prod, which would stay behind").await;
         shop.expect("cy", &set("staging/cart", options), 0, "").await;
     }
     shop.expect("olga", &set("base/cart", "--dry-run --anyway"), 0, "Warning: no environment would get").await;

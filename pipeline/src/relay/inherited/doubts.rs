@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use api::doubts::{Code, Doubt, Doubts, rejection};
 use deploys::charts::{dependency_list, fits, is_of_dependencies, unfit_lock};
-use deploys::doubts::{self, Environments, FollowedChart, charts_around, clears_tag, empty_tag, has_digest, other_uses};
+use deploys::doubts::{self, Environments, FollowedChart, charts_around, clears_tag, empty_tag, has_digest, is_of_one_service, other_uses};
 use deploys::file::File;
 use deploys::file_names::{is_chart, lock_of};
 use deploys::inheritance::{Readers, Texts, results};
@@ -142,7 +142,8 @@ impl Check<'_> {
                 doubts.extend(doubts::of_edits(after, &own));
                 // A rollback returns to a state that has run.
                 if !change.is_rollback() {
-                    doubts.extend(other_uses(before, &own, edits, self.layout.and_then(|stored| stored.layout.as_ref())));
+                    let is_one_service = is_of_one_service(path, self.layout.and_then(|stored| stored.layout.as_ref()));
+                    doubts.extend(other_uses(before, &own, edits, is_one_service));
                 }
             }
 

@@ -77,6 +77,10 @@ fn a_key_that_each_environment_overrides_is_a_doubt() {
 fn the_usual_change_of_the_last_file_needs_no_other_file() {
     let texts = texts_of(&[(SHARED, "image: {tag: v1}\ndb: {image: {tag: '7'}}"), (PRE, "image: {tag: v2}"), (PRD, "{}")]);
     assert_eq!(readers(HELM, &texts, &[tag(PRE)]).paths, BTreeSet::new());
+
+    let texts = texts_of(&[(BASE, &deployment("shop", "r/shop:v1")), (KUSTOMIZATION, "images: [{name: r/shop, newTag: v2}]")]);
+    let entry = edit(KUSTOMIZATION, json!(["images", { "name": "r/shop" }, "newTag"]), "v3");
+    assert_eq!(readers(KUSTOMIZE, &texts, &[entry]).paths, BTreeSet::new());
 }
 
 #[test]
@@ -86,8 +90,10 @@ fn a_use_of_the_image_in_another_file_of_the_environment_must_change_too() {
         doubts(HELM, &[(SHARED, &shared), (PRE, "image: {tag: v1}")], edits)
     };
     let same = "{repository: r/shop, tag: v1}";
-    assert!(with("job", same, &[tag(PRE)]).contains("as job.image.tag, which would stay behind"));
-    assert!(with("job", "'r/shop:v1'", &[tag(PRE)]).contains("as job.image.|tag, which would stay behind"));
+    for image in [same, "'r/shop:v1'"] {
+        let found = with("job", image, &[tag(PRE)]);
+        assert!(found.contains("as a key in another file of pre, which would stay behind") && !found.contains("job"), "{found}");
+    }
 
     assert_eq!(with("job", same, &[tag(PRE), edit(PRE, json!(["job", "image", "tag"]), "v9")]), "");
     for (key, image) in [("job", "{repository: r/db, tag: v1}"), ("job", "{repository: r/shop, tag: v0}"), ("canary", same)] {

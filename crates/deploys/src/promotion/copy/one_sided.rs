@@ -16,14 +16,15 @@ use crate::promotion::pairs::{Service, Version, Writing};
 use crate::promotion::{Direction, Pair, State, underway};
 
 impl Planner<'_> {
-    /// A version of only the source stays a doubt, unless the layout does not declare its service for the destination.
+    /// A version of only the source stays a doubt, if the destination has a file from which it may run the service.
     pub(super) fn leave_out_as_missing(&self, service: &Service, is_in_source: bool, plan: &mut Plan) {
         let lacking = in_words(&plan.doubts);
         plan.state = State::Missing;
         plan.reason = Some(if lacking.is_empty() { format!("{} has no version of it", self.direction.from) } else { lacking });
 
-        let is_declared_so = service.presence == Some([true, false]) && service.lacking.is_empty();
-        if !is_in_source || is_declared_so {
+        let has_file = service.sides.iter().filter_map(|sides| sides[1].last()).any(|path| self.files.contains_key(path.as_str()));
+        let may_run = has_file || service.may_inherit_all;
+        if !is_in_source || !may_run {
             plan.doubts.clear();
         }
     }

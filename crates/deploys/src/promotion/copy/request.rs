@@ -23,6 +23,7 @@ impl Planner<'_> {
         }
         let locks = locks::copies(&plan.values, self.files, self.direction)?;
         plan.values.extend(locks);
+        plan.doubts.extend(locks::outdated(&plan.values, self.files));
         let behind_ranges = locks::behind_ranges(service, &plan.values, self.files, self.direction);
         plan.doubts.extend(behind_ranges.into_iter().map(|words| Code::StaysBehind.because(words)));
 

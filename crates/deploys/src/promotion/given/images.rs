@@ -52,7 +52,7 @@ pub(super) fn choose<'d>(deploy: &'d Deploy<'_>, files: &Files<'_>) -> Result<Im
     let mut names: Vec<String> = images.iter().map(|image| image.shown.clone()).collect();
     for (name, image) in names.iter_mut().zip(&images) {
         // A chart and an image can have one name.
-        if images.iter().filter(|other| other.name == image.name).count() > 1 {
+        if image.shown == image.name && images.iter().filter(|other| other.name == image.name).count() > 1 {
             *name = image.keys().next().unwrap_or_else(|| image.shown.clone());
         }
     }
@@ -106,7 +106,11 @@ fn all<'d>(deploy: &'d Deploy<'_>, files: &Files<'_>) -> Vec<Image<'d>> {
     let is_readable = |name: &str| files.values().flatten().any(|file| (deploy.may_read)(file.path) && file.text.contains(name));
     let mut images = Vec::new();
     for ((name, _), (key, versions)) in by_name {
-        images.push(Image { shown: if is_readable(&name) { name.clone() } else { key }, name, versions });
+        images.push(Image {
+            shown: if is_readable(&name) { name.clone() } else { key.replace(&format!("={name}]"), "=*]") },
+            name,
+            versions,
+        });
     }
     images
 }
