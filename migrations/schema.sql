@@ -763,10 +763,10 @@ CREATE TABLE value_change (
   KEY idx_value_seen (seen_at)
 ) ENGINE = InnoDB;
 
--- The harmless values of a change that has not landed, after the purge of its content. Lists make its title from them.
+-- What the title of a change needs after the purge of its content.
 CREATE TABLE asked_value (
   operation_id VARCHAR(36) COLLATE ascii_bin NOT NULL,
-  asked        MEDIUMTEXT COLLATE utf8mb4_bin NOT NULL,    -- JSON: the file, the place and the new value of its first keys
+  asked        MEDIUMTEXT COLLATE utf8mb4_bin NOT NULL,    -- JSON: whether it is a rollback; its harmless values, unless it has landed
   PRIMARY KEY (operation_id)
 ) ENGINE = InnoDB;
 

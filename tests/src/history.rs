@@ -106,7 +106,7 @@ const PARTS: [Part; 24] = [
         values: "@operation, CONCAT('old-', n % 50), 1, @operation, 1",
         per_batch: false,
     },
-    Part { table: "asked_value", columns: "operation_id, asked", values: "@operation, '[]'", per_batch: false },
+    Part { table: "asked_value", columns: "operation_id, asked", values: "@operation, '{}'", per_batch: false },
     Part { table: "grant_role", columns: "operation_id, role", values: "@operation, '\"reader\"'", per_batch: false },
     Part {
         table: "review",

@@ -83,7 +83,7 @@ fn right_row(table: &str) -> Vec<(&'static str, String)> {
         "branch_head" => &[("project", "'p'"), ("target_branch", "'b'"), ("head_sha", "'a'"), ("at", "'2030-01-01'")],
         "file_outline" => &[("project", "'p'"), ("target_branch", "'b'"), ("path", "'a'"), ("outline", "'{}'")],
         "due_return" => &[("operation_id", ID)],
-        "asked_value" => &[("operation_id", ID), ("asked", "'[]'")],
+        "asked_value" => &[("operation_id", ID), ("asked", "'{}'")],
         "grant_role" => &[("operation_id", ID), ("role", "'null'")],
         "review" => &[
             ("review_id", ID),

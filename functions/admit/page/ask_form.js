@@ -201,8 +201,9 @@ export class AskForm {
     if (left <= 0 || left === Infinity || this.returnsAfterwards()) return null;
     if (!access) return isSure || !this.length.hasNewEnd() ? null : ["If the person has an access already, all of it ends then."];
 
-    if (access.afterwards && this.afterwards()?.length === 0) {
-      return ["This takes away what would return: ", afterwardsInWords(access.afterwards), "."];
+    const returning = this.afterwards();
+    if (access.afterwards && !returning?.length) {
+      return [`This ${returning ? "takes" : "may take"} away what would return: `, afterwardsInWords(access.afterwards), "."];
     }
     const present = access.expires_at ? ["now ends on ", time(access.expires_at)] : ["now has no end"];
     return lastsLongerThan(access, left) ? [`This shortens ${isMe(this.person()) ? "your" : "the"} access. It `, ...present, "."] : null;

@@ -78,8 +78,14 @@ class AccessStory(Story):
         length.select_option(label="4 hours")
         expect(page.locator("form")).to_contain_text("This takes away what would return: writer.")
         expect(page.locator(".outlook")).not_to_contain_text("then writer")
+        with page.expect_request("**/requests/batch"):
+            page.route("**/requests/batch", lambda route: route.abort(), times=1)
+            length.select_option(label="Another length")
+            page.get_by_label("Number").fill("3")
+        expect(page.locator("form")).to_contain_text("This may take away what would return: writer.")
         length.select_option(label="2 hours")
         expect(page.locator(".outlook")).to_contain_text(", then writer.")
+        expect(page.locator("form")).not_to_contain_text("away what would return")
         page.get_by_label("Reason").fill("The migration takes longer.")
         page = self.open("bob", f"proposals/{send(page)}")
         for side in ("Now", "After the approval"):

@@ -26,7 +26,8 @@ use crate::read::secrets::AllPatterns;
 use crate::sql::sql;
 use crate::store::Store;
 pub use asked::{Asked, AskedValue, LISTED_MAX, of_requests};
-pub(crate) use ended::AskedKey;
+pub use ended::purged_rollbacks;
+pub(crate) use ended::{AskedKey, PurgedChange};
 
 /// `muster history` and a rollback read this many changes of a file.
 pub const HISTORY_MAX: u32 = 1_000;

@@ -105,3 +105,21 @@ async fn a_withdrawal_names_the_value_that_returns_and_keeps_its_title() {
     assert_eq!(shop.titles("olga", "text=v61").await, ["→ v61"]);
     assert_eq!(shop.titles("olga", "text=v59").await, ["→ v59"]);
 }
+
+#[tokio::test]
+async fn a_rollback_stays_one_after_the_purge_of_its_content() {
+    let shop = Shop::new(&[("prod/cart", "image:\n  tag: v1\n")]).await;
+    shop.expect("olga", &format!("set {OWN} image.tag=v2 --wait"), 0, "").await;
+    shop.expect("olga", &format!("rollback {OWN} --yes --wait"), 0, "").await;
+
+    let world = &shop.journey.world;
+    world.sql("UPDATE operation SET settled_at = settled_at - INTERVAL 31 DAY", ()).await;
+    muster_tests::deadline::until("the purge", async || {
+        let _ = world.run(&shared::transactions::sweep::purge::Purge).await;
+        (world.count("operation_content").await == 0).then_some(())
+    })
+    .await;
+
+    let page = shop.read_as("olga", "requests").await;
+    assert_eq!(json!([page["requests"][0]["is_rollback"], page["requests"][1]["is_rollback"]]), json!([true, null]), "{page}");
+}

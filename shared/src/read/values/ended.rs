@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use api::deploys::ChangedValue;
 use edits::Edit;
 use model::decide::values::{self, Kept};
+use model::ids::OperationId;
 use model::proposal::Content;
 use model::request::{Change, ChangedPlace, place_of};
 use model::rows::FromRow;
@@ -16,13 +17,15 @@ use serde_json::json;
 use super::{Asked, AskedValue, LISTED_MAX};
 use crate::error::StoreError;
 use crate::read::secrets::AllPatterns;
-use crate::read::view::from_optional_json;
+use crate::read::view::{from_json, from_optional_json};
 use crate::sql::sql;
 use crate::store::Store;
 
-/// A search reads the contents of thousands of requests. So one read has only the small ones, or a few of the others.
+/// A search reads the contents of thousands of requests. So one statement reads only the small ones, or a few of the others.
 const SMALL_BYTES_MAX: u32 = 16 * 1024;
-const LARGE_CONTENTS_MAX: usize = 16;
+const LARGE_CONTENTS_CHUNK: usize = 16;
+/// Enough for a page of a list. A search gets the newest ones.
+const LARGE_CONTENTS_MAX: usize = 100;
 
 /// Only edits have values, so a large content with only whole files is never read.
 const READ_CONTENTS: &str = sql!(
@@ -38,6 +41,21 @@ const READ_CONTENTS: &str = sql!(
     LEFT JOIN proposal FORCE INDEX (PRIMARY) ON proposal.proposal_id = listed.operation_id AND proposal.action = {Action::Change} \
     WHERE request.operation_id IS NOT NULL OR proposal.proposal_id IS NOT NULL"
 );
+
+const READ_PURGED: &str = sql!(
+    "/* values.read_purged */ SELECT purged.operation_id, purged.asked \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS listed \
+    STRAIGHT_JOIN asked_value purged FORCE INDEX (PRIMARY) ON purged.operation_id = listed.operation_id"
+);
+
+/// What the purge keeps of the content of a change.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct PurgedChange {
+    /// Empty for a merged change, because the history has its values.
+    pub keys: Vec<AskedKey>,
+    pub is_rollback: bool,
+}
 
 /// What a change asks for one key, as its mark had it.
 #[derive(Debug, Serialize, Deserialize)]
@@ -105,15 +123,14 @@ impl Row {
     /// `None`: the row has neither its content nor what the purge has kept of it.
     fn asked(&self, patterns: &AllPatterns) -> Result<Option<Asked>, StoreError> {
         let patterns = patterns.of(&self.partition_key);
-        let change = self.change()?;
-        let keys = match &change {
-            Some(change) => Some(AskedKey::all_of(change, patterns)),
+        let kept = match self.change()? {
+            Some(change) => Some(PurgedChange { keys: AskedKey::all_of(&change, patterns), is_rollback: change.is_rollback() }),
             None => from_optional_json("values.read_ended_contents", self.purged.clone())?,
         };
 
-        Ok(keys.map(|keys: Vec<AskedKey>| Asked {
+        Ok(kept.map(|PurgedChange { keys, is_rollback }| Asked {
             values: keys.iter().take(LISTED_MAX).map(|key| key.shown(patterns)).collect(),
-            is_hold: change.as_ref().is_some_and(Change::is_rollback),
+            is_hold: is_rollback,
             partition_key: self.partition_key.clone(),
             ..Asked::default()
         }))
@@ -138,10 +155,26 @@ pub(super) async fn of_contents(store: &Store, ids: &[&str]) -> Result<BTreeMap<
         }
     }
 
-    for few in large.chunks(LARGE_CONTENTS_MAX) {
+    large.sort_unstable_by(|a, b| b.cmp(a));
+    large.truncate(LARGE_CONTENTS_MAX);
+    for few in large.chunks(LARGE_CONTENTS_CHUNK) {
         for row in store.rows::<Row>(READ_CONTENTS, (u32::MAX, u32::MAX, json!(few).to_string())).await? {
             found.extend(row.asked(&patterns)?.map(|asked| (row.operation_id, asked)));
         }
     }
     Ok(found)
+}
+
+/// The ids of the rollbacks among these requests, whose contents are purged.
+pub async fn purged_rollbacks(store: &Store, ids: &[&OperationId]) -> Result<Vec<String>, StoreError> {
+    let mut rollbacks = Vec::new();
+    if ids.is_empty() {
+        return Ok(rollbacks);
+    }
+
+    for (id, kept) in store.rows::<(String, String)>(READ_PURGED, (json!(ids).to_string(),)).await? {
+        let kept: PurgedChange = from_json("values.read_purged", &kept)?;
+        rollbacks.extend(kept.is_rollback.then_some(id));
+    }
+    Ok(rollbacks)
 }

@@ -6,7 +6,7 @@ use model::ids::OperationId;
 use pipeline::inherited_values::gaps_of;
 use shared::StoreError;
 use shared::read::claim::changes::changes;
-use shared::read::values::Asked;
+use shared::read::values::{Asked, purged_rollbacks};
 use shared::store::Store;
 
 use super::gaps::inherited_values;
@@ -29,5 +29,8 @@ pub(crate) async fn rollbacks_among(store: &Store, all: &BTreeMap<String, Asked>
     }
 
     let contents = changes(store, &ids.iter().collect::<Vec<_>>()).await?;
-    Ok(contents.into_iter().filter(|(_, change)| change.is_rollback()).map(|(id, _)| id.to_string()).collect())
+    let purged: Vec<&OperationId> = ids.iter().filter(|id| contents.iter().all(|(read, _)| read != *id)).collect();
+    let mut rollbacks = BTreeSet::from_iter(purged_rollbacks(store, &purged).await?);
+    rollbacks.extend(contents.into_iter().filter(|(_, change)| change.is_rollback()).map(|(id, _)| id.to_string()));
+    Ok(rollbacks)
 }
