@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
-from helm_judge.record import Commit, Deploy, Fault, Promotion, Record, Rollback, Step
+from helm_judge.record import Commit, Deploy, Fault, Promotion, Record, Rollback, Set, Step
 from helm_judge.service import Cell, Rendering, Version
 
 # How Deploys shows that there is no tag or no digest.
@@ -28,10 +28,24 @@ def of_end(record: Record, step: Step) -> Iterator[Fault]:
     """All requests of the step's last turn have ended."""
     if isinstance(step, Rollback):
         yield from rollback_lands(step)
+    elif isinstance(step, Set) and "no environment would get" in step.refusal:
+        yield from is_overridden(record, step)
     elif isinstance(step, Deploy) and step.refusal and not step.obstacle:
         yield Fault(f"a plain {step.name} does not land", step.refusal)
     elif isinstance(step, Deploy) and not step.refusal:
         yield from version_arrives(record, step)
+
+
+def is_overridden(record: Record, step: Set) -> Iterator[Fault]:
+    """A default that only some environments override must land. Another step of the turn may have added or removed an override."""
+    service = record.service
+    path = min(step.paths)
+    for environment in service.readers(path):
+        chain = service.chain(environment)
+        later = [record.files[other] for other in chain[chain.index(path) + 1 :]]
+        has_override = any('tag: ""' in text or service.sets(image, text) for text in later for image in step.images)
+        if not has_override and len(record.turn) == 1:
+            yield Fault("a value that an environment would get is rejected", f"{environment}: {step.refusal}")
 
 
 def version_arrives(record: Record, deploy: Deploy) -> Iterator[Fault]:

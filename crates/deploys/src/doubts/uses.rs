@@ -5,14 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use api::doubts::{Code, Doubt, Doubts};
 use edits::images::{ImageRef, KeyKind};
 use edits::{Action, Edit};
-use model::decide::values::environments::rows;
 use model::decide::values::stages::stage;
 use model::paths::file_name;
 use model::request::ChangedPlace;
 
 use crate::deployed::each_version;
 use crate::file::File;
-use crate::layout::ServiceLayout;
+use crate::layout::{ServiceLayout, with_stars};
 use crate::leaves::{Leaf, keys_of, text_of};
 use crate::outline::is_set_by_kustomize;
 use crate::table::name_of_file;
@@ -92,7 +91,10 @@ pub(super) fn stages_in(names: &str) -> BTreeSet<&'static str> {
 pub fn is_of_one_service(path: &str, layout: Option<&ServiceLayout>) -> bool {
     match layout.filter(|layout| layout.declared(path).is_some()) {
         Some(layout) => !layout.readers(path).is_empty(),
-        None => file_name(path).contains("values") && rows(&[(path, "")]).first().is_some_and(|(row, _)| name_of_file(&row.path).is_some()),
+        None => {
+            let environments = Vec::from_iter(path.split(|c: char| !c.is_alphanumeric()).filter(|word| stage(word).is_some()));
+            file_name(path).contains("values") && name_of_file(&with_stars(path, &environments)).is_some()
+        }
     }
 }
 

@@ -206,7 +206,8 @@ fn services_and_environments_can_share_one_file() {
     let text =
         "staging: {cart: {imageTag: v2}, mail: {imageTag: v5}, pay: {imageTag: v1}}\nprod: {cart: {imageTag: v1}, mail: {imageTag: v5}}";
     let found: Vec<String> = plans(&[("versions.yaml", text)], &[]).iter().map(in_words).collect();
-    assert_eq!(found, ["cart Ready: prod.cart.imageTag v1 → v2", "mail Same: ", "pay Missing: prod lacks versions.yaml prod.pay.imageTag"]);
+    let lacks = "prod lacks versions.yaml prod.pay.imageTag";
+    assert_eq!(found, ["cart Ready: prod.cart.imageTag v1 → v2", "mail Same: ", &format!("pay Missing: {lacks}; stays_behind: {lacks}")]);
 }
 
 /// The tag goes from v1 to v2.

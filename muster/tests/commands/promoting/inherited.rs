@@ -53,11 +53,11 @@ impl Shop {
 async fn a_rollback_writes_and_holds_the_version_that_was_inherited() {
     let shop = Shop::declaring(&INHERITING).await;
     let promoted = shop.promote("olga", "cart --yes --wait", 0, "").await;
-    shop.set("base/cart", "image.tag=v9-dev", 0, "").await;
+    shop.set("base/cart", "image.tag=v9-dev --anyway", 0, "").await;
 
     shop.expect("olga", "rollback cart --env prod --dry-run", 0, "image.tag v2 → v1").await;
     shop.undo(&promoted).await;
-    shop.set("base/cart", "image.tag=v2", 0, "").await;
+    shop.set("base/cart", "image.tag=v2 --anyway", 0, "").await;
     shop.set("prod/cart", "image.tag=v2", 8, "held").await;
     shop.expect("olga", "deploys cart", 0, "cart\tprod\tv1\tenvs/prod/cart/values.yaml").await;
     shop.expect("olga", "rollback cart --env prod --yes", 4, "no earlier value").await;
@@ -85,7 +85,7 @@ async fn a_rollback_shows_no_inherited_value_that_the_caller_may_not_read() {
     for (shared, code, own) in [("v1", 0, None), ("v9-dev", 1, Some("v2"))] {
         let shop = Shop::with_rule_for_production().await;
         shop.promote("olga", "cart --yes --wait", 0, "").await;
-        shop.set("base/cart", &format!("image.tag={shared}"), 0, "").await;
+        shop.set("base/cart", &format!("image.tag={shared} --anyway"), 0, "").await;
 
         let done = shop.expect("cy", "rollback cart --env prod --yes --wait", code, "").await;
         let said = format!("{}{}", done.out, done.err);
@@ -188,7 +188,7 @@ async fn a_rollback_brings_back_the_digest_that_was_inherited() {
     let base = ("base/cart", "image: {tag: v1, digest: 'sha256:11'}\n");
     let shop = Shop::declaring(&[base, INHERITING[1], ("prod/cart", "image:\n  tag: v0\n")]).await;
     shop.set("prod/cart", "image.tag=v2", 0, "").await;
-    shop.set("base/cart", "image.tag=v3 image.digest=sha256:33", 0, "").await;
+    shop.set("base/cart", "image.tag=v3 image.digest=sha256:33 --anyway", 0, "").await;
 
     shop.expect("olga", "rollback cart --env prod --yes --wait", 0, "image.digest sha256:33 → sha256:11").await;
     assert!(shop.text("prod/cart").contains("tag: v0") && shop.text("prod/cart").contains("sha256:11"));
@@ -199,7 +199,7 @@ async fn a_rollback_brings_back_the_digest_that_was_inherited() {
 async fn a_round_refuses_a_rollback_to_a_value_that_was_never_inherited() {
     let shop = Shop::declaring(&INHERITING).await;
     shop.promote("olga", "cart --yes --wait", 0, "").await;
-    shop.set("base/cart", "image.tag=v9-dev", 0, "").await;
+    shop.set("base/cart", "image.tag=v9-dev --anyway", 0, "").await;
     let planned = shop.expect("olga", "rollback cart --env prod --dry-run --json", 0, "").await.json();
     let change = planned["request"]["change"].to_string();
 
@@ -231,7 +231,7 @@ async fn a_hold_in_the_shared_file_stops_each_override_of_its_value() {
 #[tokio::test]
 async fn a_rollback_of_an_overridden_shared_value_stops_no_promotion() {
     let shop = Shop::declaring(&OWN_KEY).await;
-    shop.set("base/cart", "image.tag=v2", 0, "").await;
+    shop.set("base/cart", "image.tag=v2 --anyway", 0, "").await;
     shop.expect("olga", &format!("rollback {SHARED} --yes --wait"), 0, "").await;
     shop.promote("olga", "cart --yes --wait", 0, "Promoted 1 service").await;
 }
@@ -363,7 +363,7 @@ async fn an_override_that_a_person_has_added_is_rolled_back_to_the_value_that_ra
     shop.set("base/cart", "image.tag=v3", 0, "").await;
     // The commit also adds an image that production has never had.
     shop.push("prod/cart", "worker: {imageTag: w2}\nimage: {tag: v5}\ncron: {imageTag: c1}\n").await;
-    shop.set("base/cart", "image.tag=v4", 0, "").await;
+    shop.set("base/cart", "image.tag=v4 --anyway", 0, "").await;
 
     shop.expect("olga", "rollback cart --env prod --yes --wait", 0, "image.tag v5 → v3").await;
     assert_eq!(shop.text("prod/cart"), "worker: {imageTag: w2}\nimage: {tag: v3}\ncron: {imageTag: c1}");
@@ -391,5 +391,5 @@ async fn another_name_in_the_base_does_not_pass_a_held_tag_of_kustomize() {
 
     let set_image = |image: &str| format!("set {} containers[name=app].image={image} --wait", BASE.0);
     shop.expect("olga", &set_image("other/shop:7.0.0"), 8, "prod gets a held value").await;
-    shop.expect("olga", &set_image("r/shop:7.0.0"), 0, "").await;
+    shop.expect("olga", &set_image("r/shop:7.0.0 --anyway"), 0, "").await;
 }

@@ -38,7 +38,7 @@ async fn a_first_override_shows_the_version_that_ran_and_waits_in_its_cell() {
     let opened = shop.journey.forge.merge_requests().pop().expect("a merge request");
     assert!(opened.title.ends_with("v1 → v2") && opened.description.contains("`cart · prod` · `v1 → v2`"), "{}", opened.description);
 
-    shop.expect("olga", &format!("set {SHARED} image.tag=v9 --wait"), 0, "").await;
+    shop.expect("olga", &format!("set {SHARED} image.tag=v9 --anyway --wait"), 0, "").await;
     shop.expect("olga", &format!("show {request}"), 0, "image.tag v1 (inherited) → v2").await;
     assert_eq!(shop.titles("olga", "").await, ["v1 → v9", "v1 → v2"]);
 
