@@ -5848,6 +5848,6 @@
 - id: R-resume-after-lost-commits
   what: "resume waits until the lost commits are recorded"
   file: functions/ops/src/operate/pause.rs
-  text: "branch::head(relay, &project).await?"
-  replacement: "branch::head(relay, &project).await.ok()"
+  text: "&& lost_batches::has_paused(own)"
+  replacement: "&& lost_batches::has_paused(own) && false"
   killers: [operate::costly::restores::values::resume_is_refused_until_the_lost_commits_are_recorded]

@@ -3,7 +3,7 @@
 use model::ids::OperationId;
 use model::message::restrictions::MarkedFile;
 use model::moment::Moment;
-use shared::transactions::values::record_lost::RecordLost;
+use shared::transactions::values::record_lost::{Gaps, RecordLost};
 
 use crate::{partition_key, subject, target};
 
@@ -23,5 +23,5 @@ pub fn lost_build(request: OperationId, partition: &str, on: &str) -> RecordLost
         holds: false,
     };
     let landed_at = Moment::parse("2020-01-31T09:00:00Z").expect("a time");
-    RecordLost { partition: partition_key(partition), commit, landed_at, files: vec![file] }
+    RecordLost { partition: partition_key(partition), commit, landed_at, files: vec![file], gaps: Gaps::default() }
 }

@@ -14,12 +14,12 @@ use model::message::restrictions::{Expiry, MarkedFile};
 use model::moment::Moment;
 use model::paths::is_allowed;
 use shared::StoreError;
-use shared::read::access::recorded::Key;
+use shared::read::access::recorded::{self, Key};
 use shared::read::marks;
 use shared::read::partitions::Partition;
 use shared::store::Store;
 use shared::transactions::admit::withdraw::{WaitingEnd, Withdraw};
-use shared::transactions::values::record_lost::{self, RecordLost, RecordLostOutcome};
+use shared::transactions::values::record_lost::{self, Gaps, RecordLost, RecordLostOutcome, UnappliedExpiry};
 use shared::transactions::values::release_hold::ReleaseHold;
 
 use self::own_commit::OwnCommit;
@@ -84,7 +84,13 @@ async fn record_one(
     mut lost: LostCommit<'_>,
 ) -> Result<(), EffectError> {
     let store = &relay.store;
-    lost.own = own_commit::find(relay, step, partitions, lost.commit, lost.before).await?;
+    let token = own_commit::token(store, lost.commit, &step.commits).await?;
+    if let Some(token) = token {
+        lost.own = match own_commit::find(relay, step, partitions, &lost, token).await {
+            Err(ForgeError::NotFound { .. } | ForgeError::Refused { .. }) => None,
+            own => own?,
+        };
+    }
 
     // Without a complete list, the commits of others may be older than the backup.
     if lost.own.is_some() || step.is_complete {
@@ -105,7 +111,12 @@ async fn record_one(
     let each_once: BTreeMap<_, _> = allowed.map(|file| ((&file.request, &file.path), file)).collect();
     let files = replace_known_requests(store, each_once.into_values().cloned().collect()).await?;
 
-    let transaction = RecordLost { partition: partition.key.clone(), commit: lost.commit.id.clone(), landed_at: lost.landed_at, files };
+    let gaps = match &lost.own {
+        Some(own) => gaps_of(store, own).await?,
+        None => Gaps { is_unconfirmed: token.is_some(), ..Gaps::default() },
+    };
+    let transaction =
+        RecordLost { partition: partition.key.clone(), commit: lost.commit.id.clone(), landed_at: lost.landed_at, files, gaps };
     if store.run(&transaction).await? == RecordLostOutcome::Recorded || record_lost::command(step.head).is_recorded(store).await? {
         return Ok(());
     }
@@ -153,7 +164,7 @@ async fn end_passed_holds(
     lost: &LostCommit<'_>,
 ) -> Result<(), EffectError> {
     let store = &relay.store;
-    let Some(own) = lost.own.as_ref().filter(|own| own.is_alone && own.restrictions.omitted == 0) else { return Ok(()) };
+    let Some(own) = lost.own.as_ref().filter(|own| own.is_fully_known) else { return Ok(()) };
     let Some(partition) = partitions.iter().find(|partition| partition.key == own.partition) else { return Ok(()) };
     let places = partition.settings.places();
 
@@ -191,6 +202,18 @@ async fn end_passed_holds(
         }
     }
     Ok(())
+}
+
+/// An access misses its expiry if it ends earlier, if a request for it is underway, or if its entry is outside the places.
+async fn gaps_of(store: &Store, own: &OwnCommit) -> Result<Gaps, StoreError> {
+    let mut gaps = Gaps { lacks_trailers: !own.restrictions.is_complete(), ..Gaps::default() };
+    for Expiry { subject, target, until, .. } in &own.restrictions.expiries {
+        let stored = recorded::of_names(store, &[(subject.clone(), target.clone())]).await?;
+        if !stored.iter().any(|access| access.row.in_force && access.row.expires_at == Some(*until)) {
+            gaps.expiries.push(UnappliedExpiry { subject_id: subject.clone(), target_key: target.clone(), expires_at: until.to_rfc3339() });
+        }
+    }
+    Ok(gaps)
 }
 
 /// A request that waits in the backup has landed since. It is withdrawn, and its record gets a new id.

@@ -38,23 +38,19 @@ pub(super) async fn of_batch(
 
     let changes: Vec<&str> =
         requested.iter().filter(|one| one.action == state::Action::Change).map(|one| one.operation_id.as_str()).collect();
-    if changes.is_empty() {
-        return Ok(all);
-    }
-    let mut marks = marks::of_ids(store, &changes).await?;
+    let mut marks = if changes.is_empty() { Vec::new() } else { marks::of_ids(store, &changes).await? };
     marks.retain(|mark| mark.holds || mark.sequence.is_some());
     marks.sort_by(|a, b| (&a.operation_id, &a.path).cmp(&(&b.operation_id, &b.path)));
 
     let has_secret = |mark: &&Mark| mark.places.iter().flatten().any(|place| is_secret(place, &mark.path, secrets));
     let with_secret: BTreeSet<&OperationId> = marks.iter().filter(has_secret).map(|mark| &mark.operation_id).collect();
-    for mark in &marks {
-        let Some(file) = marked_file(mark) else { continue };
-        if !with_secret.contains(&mark.operation_id) {
+    let files: Vec<MarkedFile> = marks.iter().filter_map(marked_file).collect();
+    all.count = Some(all.expiries.len() + files.len());
+    for file in files {
+        if !with_secret.contains(&file.request) {
             all.files.push(file);
-        } else if mark.holds {
+        } else if file.holds {
             all.files.push(without_entries(file)?);
-        } else {
-            all.omitted += 1;
         }
     }
     Ok(all)

@@ -252,7 +252,7 @@ impl Command {
                     },
                 )
             }
-            Self::RecordLost => spawned(store, crate::lost::lost_build(operation_of(&own), "default", "uncounted")),
+            Self::RecordLost => spawned(store, crate::lost::lost_build(operation_of(&cast.subject("lost")), "default", "uncounted")),
             Self::RecordFound => {
                 let place = serde_json::from_str(r#"{"at": ["tag"], "unset": true}"#).expect("a place");
                 let keys = vec![(place, Kept::Missing, Kept::Missing)];

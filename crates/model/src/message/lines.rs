@@ -3,7 +3,7 @@
 /// Longest line by the conventional rules of `commitlint`.
 pub const LINE_MAX: usize = 100;
 /// Begins each further part of a long line. Git reads such a part as the rest of a trailer, and never as a new one.
-const INDENT: &str = "  ";
+pub(super) const INDENT: &str = "  ";
 
 /// The length as `commitlint` counts it.
 pub fn width(line: &str) -> usize {

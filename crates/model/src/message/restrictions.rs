@@ -9,7 +9,7 @@ use edits::Edit;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use serde_json::json;
 
-use super::wrapped;
+use super::lines::{INDENT, LINE_MAX, wrapped};
 use crate::ids::{OperationId, SubjectId, TargetKey};
 use crate::moment::Moment;
 use crate::request::ChangedPlace;
@@ -17,10 +17,11 @@ use crate::request::ChangedPlace;
 const EXPIRY: &str = "Muster-Expiry";
 const HOLD: &str = "Muster-Hold";
 const BUILD: &str = "Muster-Build";
-const OMITTED: &str = "Muster-Omitted";
-pub const NAMES: [&str; 4] = [EXPIRY, HOLD, BUILD, OMITTED];
+/// Each commit has it. So a reader can tell a commit without restrictions from one that has lost them, or from one of an older release.
+const COUNT: &str = "Muster-Restrictions";
+pub const NAMES: [&str; 4] = [EXPIRY, HOLD, BUILD, COUNT];
 
-/// Most bytes of the trailers of one commit. The rest is counted.
+/// Most bytes of the trailers of one commit.
 const BYTES_MAX: usize = 200_000;
 
 const ENCODED: &AsciiSet = &NON_ALPHANUMERIC
@@ -40,8 +41,8 @@ const ENCODED: &AsciiSet = &NON_ALPHANUMERIC
 pub struct Restrictions {
     pub expiries: Vec<Expiry>,
     pub files: Vec<MarkedFile>,
-    /// The number of trailers that were too many, or that cannot be read.
-    pub omitted: usize,
+    /// How many the commit has, also those without a trailer. `None`: its message does not say it.
+    pub count: Option<usize>,
 }
 
 /// The expiry of a grant.
@@ -79,15 +80,17 @@ impl Restrictions {
         let trailers = self.expiries.iter().map(Expiry::trailer).chain(holds.into_iter().chain(builds).map(MarkedFile::trailer));
 
         let mut text = String::new();
-        let mut omitted = self.omitted;
         for trailer in trailers {
-            if text.len() + trailer.len() > BYTES_MAX {
-                omitted += 1;
-            } else {
+            if text.len() + trailer.len() <= BYTES_MAX {
                 text += &trailer;
             }
         }
-        if omitted == 0 { text } else { format!("{text}{OMITTED}: {omitted}\n") }
+        text + &self.count.map(|count| format!("{COUNT}: {count}\n")).unwrap_or_default()
+    }
+
+    /// Whether these are surely all that the commit has.
+    pub fn is_complete(&self) -> bool {
+        self.count == Some(self.expiries.len() + self.files.len())
     }
 
     /// As Git does, it reads only the last paragraph.
@@ -98,13 +101,12 @@ impl Restrictions {
 
         let mut all = Self::default();
         for (name, value) in unwrapped.lines().filter_map(|line| line.split_once(": ")) {
-            let read = match name {
-                EXPIRY => Expiry::of(&fields(value)).map(|expiry| all.expiries.push(expiry)),
-                HOLD | BUILD => MarkedFile::of(&fields(value), name == HOLD).map(|file| all.files.push(file)),
-                OMITTED => value.parse().ok().map(|count| all.omitted = all.omitted.saturating_add(count)),
-                _ => continue,
-            };
-            all.omitted = all.omitted.saturating_add(usize::from(read.is_none()));
+            match name {
+                EXPIRY => all.expiries.extend(Expiry::of(&fields(value))),
+                HOLD | BUILD => all.files.extend(MarkedFile::of(&fields(value), name == HOLD)),
+                COUNT => all.count = value.parse().ok(),
+                _ => {}
+            }
         }
         all
     }
@@ -136,9 +138,9 @@ impl Restrictions {
 impl Expiry {
     fn trailer(&self) -> String {
         let fields = [
+            ("until", Some(self.until.to_rfc3339())),
             ("subject", Some(self.subject.to_string())),
             ("target", Some(self.target.to_string())),
-            ("until", Some(self.until.to_rfc3339())),
             ("temporary", flag(self.is_temporary)),
         ];
         trailer(EXPIRY, &fields)
@@ -157,10 +159,10 @@ impl Expiry {
 impl MarkedFile {
     fn trailer(&self) -> String {
         let fields = [
+            ("request", Some(self.request.to_string())),
             ("sequence", self.sequence.map(|number| number.to_string())),
             ("file", Some(self.path.clone())),
             ("places", self.places.as_ref().map(|places| json!(places).to_string())),
-            ("request", Some(self.request.to_string())),
             ("by", self.requester.as_ref().map(ToString::to_string)),
             ("subject", Some(self.subject.to_string())),
             ("target", Some(self.target.to_string())),
@@ -193,8 +195,18 @@ fn flag(is_set: bool) -> Option<String> {
 /// Round brackets stand for square ones, because `[skip-ci]` would skip the pipeline.
 fn trailer(name: &str, fields: &[(&str, Option<String>)]) -> String {
     let encoded = |value: &str| utf8_percent_encode(value, ENCODED).to_string().replace('[', "(").replace(']', ")");
-    let fields: Vec<String> = fields.iter().filter_map(|(field, value)| Some(format!("{field}={}", encoded(value.as_ref()?)))).collect();
-    wrapped(&format!("{name}: {}", fields.join(" "))) + "\n"
+    let mut text = String::new();
+    let mut line = format!("{name}:");
+    for field in fields.iter().filter_map(|(field, value)| Some(format!("{field}={}", encoded(value.as_ref()?)))) {
+        if line.len() + field.len() < LINE_MAX {
+            line = format!("{line} {field}");
+        } else {
+            // A long field has its own line, because a break inside a word drops a space that follows it.
+            text = text + &wrapped(&line) + "\n";
+            line = format!("{INDENT}{field}");
+        }
+    }
+    text + &wrapped(&line) + "\n"
 }
 
 fn fields(text: &str) -> Fields<'_> {

@@ -138,13 +138,8 @@ pub async fn resume(relay: &Relay, mut event: Event) -> Answered {
 
 /// Without the lost commits, a round would ignore their holds and build numbers. Returns what Muster could not record.
 async fn record_lost_commits(relay: &Relay, partition: &Partition) -> Answered<Vec<String>> {
-    let project = ProjectRef::of(&partition.settings);
-    let lost = async {
-        branch::head(relay, &project).await?;
-        lost_batches::list(relay, partition).await
-    };
-    match lost.await {
-        Ok(lost) => Ok(unrestored::in_words(&relay.store, partition, &lost).await?),
+    match branch::head(relay, &ProjectRef::of(&partition.settings)).await {
+        Ok(_) => Ok(unrestored::in_words(&relay.store, partition).await?),
         Err(EffectError::Store(error)) => Err(error.into()),
         Err(EffectError::Forge(error)) => Err(Halt::refused(format!(
             "Muster must first record the commits that the database has lost, and could not finish: {error}. Resume again later"

@@ -5,19 +5,22 @@
 
 use model::ids::{ClaimToken, OperationId, PartitionKey, branch_name};
 use model::message::restrictions::Restrictions;
+use shared::StoreError;
 use shared::read::installation::token_suffix;
 use shared::read::partitions::Partition;
+use shared::store::Store;
 
+use super::LostCommit;
 use crate::branch::Moved;
 use crate::forge::trailer::{REQUEST_LINE, carries, token_of};
-use crate::forge::{Commit, ForgeError, MrFacts, MrState};
-use crate::relay::{EffectError, Relay};
+use crate::forge::{Commit, ForgeError, MrFacts, MrState, Symptom};
+use crate::relay::Relay;
 
 pub(in crate::branch) struct OwnCommit {
     pub partition: PartitionKey,
     pub restrictions: Restrictions,
-    /// Nobody has added a commit to the merge request.
-    pub is_alone: bool,
+    /// No trailer is missing, and nobody has added a commit to the merge request.
+    pub is_fully_known: bool,
     message: String,
 }
 
@@ -27,23 +30,27 @@ impl OwnCommit {
     }
 }
 
-/// `before`: the head of the branch before this commit.
+/// The token of this installation that the commit names. A person's merge commit can lack the token of the commit that it merges.
+pub(super) async fn token(store: &Store, commit: &Commit, listed: &[Commit]) -> Result<Option<ClaimToken>, StoreError> {
+    let merged = commit.parents.get(1).and_then(|parent| listed.iter().find(|listed| listed.id == *parent));
+    let named = [commit].into_iter().chain(merged).find_map(|commit| ClaimToken::from_hex(token_of(&commit.message)?));
+    let Some(token) = named else { return Ok(None) };
+    Ok(token_suffix(store).await?.ends(token).then_some(token))
+}
+
 pub(super) async fn find(
     relay: &Relay,
     moved: &Moved<'_>,
     partitions: &[Partition],
-    commit: &Commit,
-    before: &str,
-) -> Result<Option<OwnCommit>, EffectError> {
-    let Some(token) = token_behind(commit, &moved.commits) else { return Ok(None) };
-    if !token_suffix(&relay.store).await?.ends(token) {
-        return Ok(None);
-    }
+    &LostCommit { commit, before, .. }: &LostCommit<'_>,
+    token: ClaimToken,
+) -> Result<Option<OwnCommit>, ForgeError> {
     let Some((partition, facts)) = merge_request(relay, moved, partitions, token).await? else { return Ok(None) };
     let Some(head) = &facts.head_sha else { return Ok(None) };
 
     let commits = match relay.forge.commits_between(moved.project, before, head).await {
-        Err(ForgeError::NotFound { .. }) => return Ok(None),
+        // The forge may have deleted a squashed commit. Some forges answer that with a server error.
+        Err(ForgeError::Unreachable { symptom: Symptom::Status(500), .. }) if !moved.contains(head) => return Ok(None),
         commits => commits?,
     };
     let is_first = |listed: &&Commit| matches!(&listed.parents[..], [parent] if commits.iter().all(|other| other.id != *parent));
@@ -54,18 +61,11 @@ pub(super) async fn find(
     if !is_named && !is_merge_of_head && commit.id != first.id {
         return Ok(None);
     }
-    Ok(Some(OwnCommit {
-        partition,
-        restrictions: Restrictions::of_message(&first.message),
-        is_alone: commits.iter().filter(|listed| listed.parents.len() == 1).count() == 1,
-        message: first.message.clone(),
-    }))
-}
 
-/// A person's merge commit can lack the token of the commit that it merges.
-fn token_behind(commit: &Commit, listed: &[Commit]) -> Option<ClaimToken> {
-    let merged = commit.parents.get(1).and_then(|parent| listed.iter().find(|listed| listed.id == *parent));
-    [commit].into_iter().chain(merged).find_map(|commit| ClaimToken::from_hex(token_of(&commit.message)?))
+    let restrictions = Restrictions::of_message(&first.message);
+    let is_alone = commits.iter().filter(|listed| listed.parents.len() == 1).count() == 1;
+    let is_fully_known = is_alone && restrictions.is_complete();
+    Ok(Some(OwnCommit { partition, restrictions, is_fully_known, message: first.message.clone() }))
 }
 
 /// The merge request of this batch, if Muster has opened it, and it is merged.

@@ -97,9 +97,9 @@ const INSERT_PATHS: &str = "/* adopt.insert_paths */ INSERT INTO request_path (o
 const INSERT_OPERATIONS: &str = sql!(
     "/* adopt.insert_operations */ \
     INSERT INTO operation (operation_id, partition_key, subject_id, target_key, action, status, requested_by, requester, expires_at, code, \
-        settled_at, changes) \
+        settled_at, changes, reason) \
     VALUES (?, ?, ?, ?, {Action::Grant}, {OperationStatus::Merged}, ?, ?, ?, 'adopted', \
-        COALESCE(?, CURRENT_TIMESTAMP(6)), ?)"
+        COALESCE(?, CURRENT_TIMESTAMP(6)), ?, ?)"
 );
 
 const INSERT_BINDINGS: &str = sql!(
@@ -209,6 +209,8 @@ impl Adopt {
         let partition = &self.partition;
         let actor = &self.actor;
         let landed_at = self.landed_at;
+        // It names the commit, whose message has the approvers.
+        let reason = landed_at.map(|_| &self.reason);
         let mut accesses: Vec<&Present> = self.accesses.iter().collect();
         accesses.sort_by_key(|one| (&one.subject, &one.target));
         let mut contents: Vec<Params> = Vec::new();
@@ -220,7 +222,8 @@ impl Adopt {
         }
         let expires_at = |one: &Present| one.expires_at.map(Moment::to_sql);
         let operation = |one: &&Present| {
-            (&one.operation, partition, &one.subject, &one.target, actor, &self.person, expires_at(one), landed_at, one.changes()).into()
+            (&one.operation, partition, &one.subject, &one.target, actor, &self.person, expires_at(one), landed_at, one.changes(), reason)
+                .into()
         };
         let absent = |one: &&&Present| one.from.is_none();
         let binding = |one: &&Present| (&one.subject, &one.target, &one.operation, &one.operation, expires_at(one), landed_at).into();

@@ -6,18 +6,22 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::decide::values::order::Mark;
-use model::ids::{OperationId, PartitionKey, Principal};
+use model::ids::{OperationId, PartitionKey, Principal, SubjectId, TargetKey};
 use model::message::restrictions::MarkedFile;
 use model::moment::Moment;
 use model::state::{Action, OperationStatus};
 use mysql_async::Params;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 
+use crate::error::StoreError;
 use crate::outbox::{self, Effect, PublishedRequest};
 use crate::packet::{Statement, insert};
 use crate::read::marks::READ_MARKS_OF_PATHS;
+use crate::read::recorded;
 use crate::read::spellings::{READ_STORED, names};
 use crate::sql::sql;
+use crate::store::Store;
 use crate::transactions::admit::spelled::{Stored, first_of, spell_first};
 use crate::transactions::command::Command;
 use crate::tx::{Begin, Ended, Guarded, Trip, Tx, TxResult, commit, outcomes, refuse};
@@ -29,6 +33,33 @@ pub struct RecordLost {
     pub landed_at: Moment,
     /// Each file of a request once.
     pub files: Vec<MarkedFile>,
+    pub gaps: Gaps,
+}
+
+/// What Muster could not record of a commit. Its audit record keeps it.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Gaps {
+    /// It names a lost batch, but the forge does not show that it is Muster's own.
+    pub is_unconfirmed: bool,
+    /// It is Muster's own, but some of its trailers are missing.
+    pub lacks_trailers: bool,
+    /// The accesses that have not got the expiry of their trailer.
+    pub expiries: Vec<UnappliedExpiry>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UnappliedExpiry {
+    pub subject_id: SubjectId,
+    pub target_key: TargetKey,
+    /// RFC 3339.
+    pub expires_at: String,
+}
+
+impl Gaps {
+    pub async fn of_commit(store: &Store, commit: &str) -> Result<Self, StoreError> {
+        Ok(recorded::state_after(store, command(commit).audit_id()).await?.unwrap_or_default())
+    }
 }
 
 outcomes! {
@@ -49,7 +80,7 @@ const FIND_RECORD: &str = "/* record_lost.find_record */ SELECT 1 FROM audit_rec
 
 /// The action `recover` states that the target branch has a request.
 const INSERT_RECORDS: &str = "/* record_lost.insert_records */ \
-    INSERT INTO audit_record (dedup_key, action, actor, reason, partition_key, operation_id) VALUES (?, ?, ?, ?, ?, ?)";
+    INSERT INTO audit_record (dedup_key, action, actor, reason, partition_key, operation_id, after_state) VALUES (?, ?, ?, ?, ?, ?, ?)";
 
 const INSERT_OPERATIONS: &str = sql!(
     "/* record_lost.insert_operations */ \
@@ -98,8 +129,10 @@ impl RecordLost {
         let Command { action, actor, reason, .. } = command;
         let requests: BTreeMap<&OperationId, &MarkedFile> = self.files.iter().map(|file| (&file.request, file)).collect();
 
-        let own_record: Params = (command.audit_id(), *action, actor, reason, partition, None::<&str>).into();
-        let record = |id: &&OperationId| -> Params { (format!("adopt:{id}"), "recover", actor, reason, partition, *id).into() };
+        let gaps = (self.gaps != Gaps::default()).then(|| json!(self.gaps).to_string());
+        let own_record: Params = (command.audit_id(), *action, actor, reason, partition, None::<&str>, gaps).into();
+        let record =
+            |id: &&OperationId| -> Params { (format!("adopt:{id}"), "recover", actor, reason, partition, *id, None::<&str>).into() };
         let mut rows = insert(INSERT_RECORDS, std::iter::once(own_record).chain(requests.keys().map(record)));
 
         let operation = |file: &&MarkedFile| -> Params {

@@ -61,6 +61,7 @@ async fn a_conventional_template_gives_conventional_commits() {
             assert!(value.split('@').all(|part| log.contains(part)), "{log}");
         }
         for trailers in logs(&journey, "%(trailers)") {
+            let trailers = trailers.replace("Muster-Restrictions: 0\n", "");
             assert!(trailers.starts_with(&format!("Refs: OPS-1234\n{SIGNED}\nMuster-Batch: ")), "{trailers}");
         }
     }

@@ -1,7 +1,5 @@
-use proptest::prelude::*;
-
 use super::*;
-use crate::message::lines::{LINE_MAX, count_trailers, width};
+use crate::message::lines::{count_trailers, width};
 use crate::message::problems;
 
 const REQUEST: &str = "01900000-0000-7000-8000-000000000001";
@@ -38,10 +36,11 @@ fn message(all: &Restrictions) -> String {
 #[test]
 fn a_person_can_read_the_trailers() {
     let hold = MarkedFile { holds: true, sequence: None, ..build("shop.yaml", "tag") };
-    let all = Restrictions { expiries: vec![expiry("omar@acme.test")], files: vec![hold], omitted: 0 };
+    let all = Restrictions { expiries: vec![expiry("omar@acme.test")], files: vec![hold], count: Some(2) };
     let expected = format!(
-        "Muster-Expiry: subject=omar%40acme.test target=wiki until=2027-01-31T09:00:00.000000Z temporary=yes\n\
-         Muster-Hold: file=shop.yaml places=({{\"at\":(\"image\",\"tag\"),\"unset\":true}}) request={REQUEST} by=olga subject=shop target=prod shared=yes\n"
+        "Muster-Expiry: until=2027-01-31T09:00:00.000000Z subject=omar%40acme.test target=wiki temporary=yes\n\
+         Muster-Hold: request={REQUEST} file=shop.yaml places=({{\"at\":(\"image\",\"tag\"),\"unset\":true}}) by=olga subject=shop target=prod shared=yes\n\
+         Muster-Restrictions: 2\n"
     );
     assert_eq!(all.to_trailers().replace("\n  ", " "), expected);
     assert_eq!(Restrictions::of_message(&message(&all)), all);
@@ -49,12 +48,11 @@ fn a_person_can_read_the_trailers() {
         Vec::from_iter(Restrictions::other_lines(&message(&all))),
         ["Change", "", &format!("Request {REQUEST}"), "", "Muster-Batch: 0a"]
     );
-    assert_eq!(Restrictions::default().to_trailers(), "");
 }
 
 fn assert_returns_whole(text: &str) {
     let whole_file = MarkedFile { places: None, holds: true, ..build(text, "tag") };
-    let all = Restrictions { expiries: Vec::new(), files: vec![whole_file, build(text, text)], omitted: 0 };
+    let all = Restrictions { expiries: Vec::new(), files: vec![whole_file, build(text, text)], count: None };
     let trailers = all.to_trailers();
     assert_eq!(Restrictions::of_message(&message(&all)), all, "{trailers}");
 
@@ -71,10 +69,10 @@ fn no_text_of_a_user_forges_or_breaks_a_trailer() {
     }
 }
 
-proptest! {
-    #[test]
-    fn each_text_returns_whole(text in "[a-c \\n\\\\%=()\\[\\]:ü]{1,150}") {
-        assert_returns_whole(&format!("k{text}"));
+#[test]
+fn a_text_of_each_length_returns_whole() {
+    for length in 1..210 {
+        assert_returns_whole(&"k".repeat(length));
     }
 }
 
@@ -86,16 +84,21 @@ fn only_the_last_paragraph_has_trailers() {
 }
 
 #[test]
-fn a_trailer_that_is_too_many_or_unreadable_is_counted() {
+fn the_count_shows_that_trailers_are_missing() {
     let mut files = vec![build("shop.yaml", "tag"); 2_000];
     files.push(MarkedFile { holds: true, ..build("last.yaml", "tag") });
-    let text = message(&Restrictions { expiries: vec![expiry("omar")], files, omitted: 0 });
+    let text = message(&Restrictions { expiries: vec![expiry("omar")], files, count: Some(2_002) });
     let read = Restrictions::of_message(&text);
-    assert_eq!((read.expiries.len(), read.files[0].holds, read.files.len() + read.omitted), (1, true, 2_001));
-    assert!(read.omitted > 0 && text.len() < BYTES_MAX + 200);
+    assert_eq!((read.expiries.len(), read.files[0].holds, read.is_complete()), (1, true, false));
+    assert!(text.len() < BYTES_MAX + 200);
 
-    let read = Restrictions::of_message("Change\n\nMuster-Expiry: subject=omar target=wiki until=never");
-    assert_eq!(read, Restrictions { omitted: 1, ..Restrictions::default() });
+    for (trailers, is_complete) in [
+        ("Muster-Restrictions: 0", true),
+        ("Muster-Batch: 0a", false),
+        ("Muster-Expiry: subject=omar target=wiki until=never\nMuster-Restrictions: 1", false),
+    ] {
+        assert_eq!(Restrictions::of_message(&format!("Change\n\n{trailers}")).is_complete(), is_complete, "{trailers}");
+    }
 }
 
 #[test]

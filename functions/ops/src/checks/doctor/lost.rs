@@ -44,7 +44,7 @@ pub(super) async fn examine(relay: &Relay, partition: &Partition, stop_at: Insta
         checks.push(Check::failed(&name, format!("the database has lost commit {}: {}", batch.commit.id, work_of(batch)), &todo));
     }
     if lost_batches::has_paused(partition) {
-        let gaps = unrestored::in_words(&relay.store, partition, &lost).await?;
+        let gaps = unrestored::in_words(&relay.store, partition).await?;
         checks.extend(gaps.into_iter().map(|gap| Check::failed(&name, gap, &todo)));
     }
     Ok(checks)

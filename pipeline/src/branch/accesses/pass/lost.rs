@@ -99,19 +99,20 @@ impl<'p> Pass<'p> {
         Box::pin(self.write_lost(&recorder, at, &findings, lost, before)).await
     }
 
-    /// A request that waits in the backup must not land again, or over a later commit of Muster. Returns whether there was one.
+    /// A request that is open in the backup must not land again, or over a later commit of Muster. Returns whether one has ended.
     async fn withdraw_outdated(&self, findings: &[Finding], lost: &LostCommit<'_>) -> Result<bool, StoreError> {
         let Some(own) = &lost.own else { return Ok(false) };
         let mut has_withdrawn = false;
         for finding in findings {
-            let Some(row) = finding.recorded.as_ref().map(|recorded| &recorded.row) else { continue };
-            let is_outdated = row.is_expiring || own.has_request(&row.last_request);
+            let Some(Recorded { row, .. }) = finding.recorded.as_ref().filter(|recorded| recorded.is_underway()) else { continue };
+            let is_waiting = row.last_status == OperationStatus::Waiting;
+            let is_outdated = own.has_request(&row.last_request) || row.is_expiring && is_waiting;
             let has_work_left = row.last_action == Action::Revoke && finding.entry.is_some();
-            if row.last_status == OperationStatus::Waiting && is_outdated && !has_work_left {
+            if is_outdated && !has_work_left {
                 let transaction =
                     Withdraw { operation: row.last_request.clone(), actor: Principal::branch(), ending: WaitingEnd::Withdrawn };
                 let _ = self.relay.store.run(&transaction).await?;
-                has_withdrawn = true;
+                has_withdrawn |= is_waiting;
             }
         }
         Ok(has_withdrawn)
@@ -125,7 +126,7 @@ impl<'p> Pass<'p> {
         lost: &LostCommit<'_>,
         before: &Before<'_>,
     ) -> Result<bool, EffectError> {
-        let is_by_hand = !lost.own.as_ref().is_some_and(|own| own.is_alone && own.restrictions.omitted == 0);
+        let is_by_hand = !lost.own.as_ref().is_some_and(|own| own.is_fully_known);
 
         let new: Vec<&Finding> = findings.iter().filter(|one| one.is_new()).collect();
         for some in new.chunks(AT_ONCE) {

@@ -88,7 +88,8 @@ async fn a_trailer_makes_no_access_longer_and_brings_back_no_role_that_a_person_
 
     let journey = restore(journey, copy).await;
     assert_eq!(expiry_of(&journey, "kim").await, Moment::parse("2097-01-01T00:00:00Z").ok());
-    resume(&journey).await;
+    let named = resume(&journey).await;
+    assert!(named.len() == 1 && named[0].contains("gave kim access to core until 2098-01-01"), "{named:?}");
     expire_all(&journey).await;
     let text = file(&journey, CORE);
     assert!(text.lines().any(|line| line.starts_with("reader") && line.contains("ben")) && !text.contains("kim"), "{text}");
@@ -131,4 +132,27 @@ async fn doctor_and_resume_name_a_grant_whose_trailers_a_squash_has_dropped() {
     let examined = lost(&journey).await;
     assert!(examined.len() == 2 && examined[1].starts_with(&named), "{examined:?}");
     assert_eq!(resume(&journey).await, examined[1..]);
+}
+
+#[tokio::test]
+async fn an_expiry_is_recorded_or_named_if_the_backup_has_an_open_batch_for_its_access() {
+    let journey = team().await;
+    journey.sweep().await;
+    journey.forge.set_pipeline(PipelinePlan::pass(Duration::from_secs(3_600)));
+    journey.world.admitted(with_role("kim", "core", "reader")).await;
+    journey.claimed().await;
+    let copy = backup(&journey.world).await;
+    journey.forge.set_pipeline(PipelinePlan::pass(Duration::from_millis(50)));
+    let iid = journey.forge.merge_requests()[0].iid;
+    assert!(journey.forge.merge_as(iid, "dora").await.expect("an answer"));
+    finish(&journey).await;
+    land(&journey, admin_for_a_time("kim")).await;
+
+    let journey = with_database(journey, copy).0;
+    pipeline::branch::follow_all(&journey.relay).await;
+    finish(&journey).await;
+    let named = resume(&journey).await;
+    let is_named = named.iter().any(|gap| gap.contains("gave kim access to core until 2098-01-01"));
+    assert!(is_named || expiry_of(&journey, "kim").await == Moment::parse(END).ok(), "{named:?}");
+    journey.world.assert_invariants().await;
 }

@@ -54,7 +54,10 @@ async fn a_lost_rollback_holds_its_key_and_the_history_has_the_version_between()
 
     release(&journey, rollback).await;
     assert!(matches!(answer(&journey, job(50, &[("tag", "v50")])).await, AdmitOutcome::StaleSequence { sequence: 60, .. }));
-    land(&journey, job(60, &[("tag", "v60")])).await;
+    let retry = journey.world.admitted(job(60, &[("tag", "v60")])).await;
+    finish(&journey).await;
+    let end = end_of(&journey, &retry).await;
+    assert!(end.starts_with("REJECTED landed_before"), "{end}");
     assert_eq!(file(&journey, SHOP), text("v41", "two"), "a retry of the job does not undo the rollback");
     deploy(&journey, 61).await;
     journey.world.assert_invariants().await;
@@ -110,7 +113,7 @@ async fn the_trailers_of_a_person_do_not_count() {
     let journey = restore(journey, copy).await;
     assert_eq!((holds(&journey).await, journey.world.count("operation WHERE sequence = 60").await), (Vec::new(), 1));
     let named = resume(&journey).await;
-    assert!(named.iter().any(|gap| gap.contains(SHOP) && gap.contains("has not recorded them")), "{named:?}");
+    assert!(named.len() == 3 && named.iter().all(|gap| gap.starts_with("the forge does not confirm")), "{named:?}");
     deploy(&journey, 61).await;
 }
 
