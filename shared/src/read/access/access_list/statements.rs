@@ -110,7 +110,7 @@ macro_rules! listed_at {
 /// When `granted` stopped to be in force. NULL: it still is.
 macro_rules! end_of_grant {
     () => {
-        "LEAST(COALESCE(successor.settled_at, ended.at), COALESCE(ended.at, successor.settled_at))"
+        concat!("LEAST(COALESCE(successor.settled_at, ended.at), ", "COALESCE(ended.at, successor.settled_at))")
     };
 }
 
