@@ -205,8 +205,3 @@ impl ForgottenRows {
         self.kept.dedup();
     }
 }
-
-/// A finding of `offboard` with its partition. Most installations have only the partition `default`, so that one is not named.
-pub fn in_partition(partition: &str, finding: impl std::fmt::Display) -> String {
-    if partition == "default" { finding.to_string() } else { format!("partition {partition}: {finding}") }
-}

@@ -13,7 +13,7 @@ use std::time::Instant;
 
 use api::ops::obstacles::{Obstacles, Unlisted};
 use api::ops::orders;
-use api::ops::persons::{Entry, OffboardState, Offboarded, ProbableEntry, Revoke, in_partition};
+use api::ops::persons::{Entry, OffboardState, Offboarded, ProbableEntry, Revoke};
 use api::ops::texts;
 use model::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
 use model::state::ForgeState;
@@ -98,7 +98,7 @@ struct UnreadableFiles {
 impl UnreadableFiles {
     fn add(&mut self, key: &PartitionKey, found: &[Unreadable]) {
         self.paths.extend(found.iter().map(|one| (key.clone(), one.path.clone())));
-        self.problems.extend(found.iter().map(|one| in_partition(key.as_str(), one)));
+        self.problems.extend(found.iter().map(|one| format!("partition {key}: {one}")));
     }
 }
 
@@ -254,7 +254,7 @@ impl Report {
     }
 
     fn refuse_branch(&mut self, key: &PartitionKey, error: &ForgeError) {
-        self.refuse(in_partition(key.as_str(), format!("the target branch could not be read: {error}")), error.is_transient());
+        self.refuse(format!("partition {key}: the target branch could not be read: {error}"), error.is_transient());
         self.retry_after_s = self.retry_after_s.max(branch::rate_limit_s(error));
         self.unread.insert(key.clone());
         self.has_progressed = true;

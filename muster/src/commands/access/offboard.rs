@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use api::ops::obstacles::{Obstacles, Unlisted};
-use api::ops::persons::{Entry, Lockout, OffboardAnswer, Offboarded, Revoke, in_partition};
+use api::ops::persons::{Entry, Lockout, OffboardAnswer, Offboarded, Revoke};
 use api::ops::{Outcome, orders};
 use clap::Args;
 use serde::Deserialize;
@@ -276,4 +276,9 @@ fn section(heading: &str, lines: impl Iterator<Item = String>, screen: &Screen) 
     if !lines.is_empty() {
         screen.say(&format!("{heading}\n  {}", lines.join("\n  ")));
     }
+}
+
+/// A finding with its partition. Most installations have only the partition `default`, so that one is not named.
+fn in_partition(partition: &str, finding: impl std::fmt::Display) -> String {
+    if partition == "default" { finding.to_string() } else { format!("partition {partition}: {finding}") }
 }

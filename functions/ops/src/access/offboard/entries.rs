@@ -2,7 +2,7 @@
 
 use std::time::Instant;
 
-use api::ops::persons::{ProbableEntry, in_partition};
+use api::ops::persons::ProbableEntry;
 use model::decide::claim::render::Members;
 use model::ids::{OperationId, SubjectId, TargetKey};
 use model::request::{Change, Purpose, RevokeChange, Undoing};
@@ -86,6 +86,6 @@ async fn try_removals(relay: &Relay, scope: &Scope, branch: &Branch, report: &mu
     let (_, rendered) =
         first_rendering(project.at(&*relay.forge, &branch.commit), &scope.places, &members, prefixes, &scope.partition.settings.secrets)
             .await?;
-    report.refused.extend(rendered.expelled.iter().map(|one| in_partition(scope.partition.key.as_str(), &one.reason)));
+    report.refused.extend(rendered.expelled.iter().map(|one| format!("partition {}: {}", scope.partition.key, one.reason)));
     Ok(())
 }

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use api::ops::persons::{Mention, Offboarded, ProbableEntry, in_partition};
+use api::ops::persons::{Mention, Offboarded, ProbableEntry};
 
-use super::section;
+use super::{in_partition, section};
 use crate::commands::base::shell::quoted;
 use crate::screen::Screen;
 
