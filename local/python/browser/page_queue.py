@@ -68,11 +68,11 @@ def reads_who_must_act(page: Page) -> None:
         read_again(page)
         expect(lane).to_contain_text([re.compile(words)])
     look(page, "search for a bad change")
-    behind = {"partition": "apps", "since": "2027-01-01T09:50:00Z", "file_count": 31, "files": ["apps/shop.yaml"], "has_unlisted": False}
+    behind = {"partition": "apps", "warning": "Muster has not read all commits of the partition apps."}
     answer(page, r"/status\?", {**status, "behind": [behind]})
     read_again(page)
     notice = page.locator("main > section > .notice")
-    expect(notice).to_have_text(re.compile("partition apps since .*09:50.*31 files: apps/shop.yaml, and more"))
+    expect(notice).to_have_text(behind["warning"])
     # A closed partition has no lane.
     answer(page, r"/status\?", {**status, "partitions": partitions, "lanes": []})
     read_again(page)

@@ -108,7 +108,8 @@ class DeployStory(Story):
         page = self.open("bob", "inbox")
         waiting = page.get_by_role("region", name="Waiting for my decision").get_by_role("listitem")
         expect(waiting).to_have_text([re.compile("^Promotion from staging to prod.*search 1.0.0.* → 1.2.0.*shop 1.0.0.* → 1.2.0")])
-        expect(page.get_by_role("navigation", name="Tabs").locator(".count")).to_have_text("1")
+        reviews = self.call("bob", "/reviews")["reviews"]
+        expect(page.get_by_role("navigation", name="Tabs").locator(".count")).to_have_text(str(1 + len(reviews)))
         look(page, "inbox with a promotion")
         waiting.get_by_role("link", name="Decide").click()
         expect(page.locator("form")).to_contain_text("Your decision counts for search, shop.")

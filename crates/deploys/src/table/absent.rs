@@ -30,7 +30,7 @@ impl Table {
         }
 
         // A repository can have thousands of other files.
-        let files: BTreeSet<&String> = cells.iter().flat_map(|cell| &cell.chain.files).collect();
+        let files: BTreeSet<&String> = cells.iter().flat_map(|cell| cell.chain.paths()).collect();
         let mut known = self.known.clone();
         known.keys.retain(|key| files.contains(&key.path));
         known.outlines.retain(|path, _| files.contains(path));

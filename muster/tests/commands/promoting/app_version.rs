@@ -199,3 +199,11 @@ async fn an_empty_tag_is_no_app_version_if_the_template_takes_another_default() 
     shop.promote("olga", "shop --yes --wait", 0, "Promoted 1 service").await;
     assert_eq!(shop.runs_in("prod"), "v1.2.0");
 }
+
+#[tokio::test]
+async fn a_first_override_of_the_app_version_waits_in_its_cell() {
+    let shop = Shop::following("1.16.0", NO_TAG, NO_TAG).await;
+    shop.expect("olga", "pause -m freeze", 0, "").await;
+    shop.send("olga", &format!("set {PROD} image.tag=v5 --create")).await;
+    shop.expect("olga", "deploys shop", 0, "v5 waits").await;
+}

@@ -115,6 +115,7 @@ async fn a_rollback_stays_one_after_the_purge_of_its_content() {
     let world = &shop.journey.world;
     world.sql("UPDATE operation SET settled_at = settled_at - INTERVAL 31 DAY", ()).await;
     muster_tests::deadline::until("the purge", async || {
+        world.sql("UPDATE outbox SET delivered_at = CURRENT_TIMESTAMP(6) WHERE delivered_at IS NULL", ()).await;
         let _ = world.run(&shared::transactions::sweep::purge::Purge).await;
         (world.count("operation_content").await == 0).then_some(())
     })

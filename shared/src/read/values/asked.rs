@@ -164,6 +164,11 @@ async fn of_marks<'m>(store: &Store, marks: &'m [Mark], patterns: &AllPatterns) 
         let partition = mark.partition_key.as_str();
         let gap = match place {
             Some(place) if is_open(mark) => Gap::of(partition, (&named.path, &named.key), place, [old, new], None),
+            // Its old value is that of the head after its admission.
+            Some(place) if mark.head_sha.is_some() => {
+                let around = Around { old_sha: mark.head_sha.clone(), merge_sha: None, at: mark.created_at };
+                Gap::of(partition, (&named.path, &named.key), place, [old, new], Some(around))
+            }
             _ => None,
         };
         values.push((mark, AskedValue { gap, ..AskedValue::of(&named, place, old, new, patterns.of(partition)) }));

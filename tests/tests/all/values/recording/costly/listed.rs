@@ -89,6 +89,7 @@ async fn a_replaced_change_keeps_its_title_if_it_is_large_and_after_the_purge() 
     };
     title().await;
 
+    journey.world.sql("UPDATE outbox SET delivered_at = CURRENT_TIMESTAMP(6) WHERE delivered_at IS NULL", ()).await;
     journey.world.age(31).await;
     while journey.world.run(&Purge).await.total() > 0 {}
     assert_eq!(journey.world.count("operation_content").await, 0);
