@@ -156,3 +156,17 @@ async fn an_expiry_is_recorded_or_named_if_the_backup_has_an_open_batch_for_its_
     assert!(is_named || expiry_of(&journey, "kim").await == Moment::parse(END).ok(), "{named:?}");
     journey.world.assert_invariants().await;
 }
+
+#[tokio::test]
+async fn an_offboard_during_the_reading_keeps_the_time_of_a_lost_revoke() {
+    let journey = team().await;
+    let copy = backup(&journey.world).await;
+    land(&journey, revoke("dana", "core")).await;
+    let restored_at = now(&journey).await;
+    journey.forge.inject(local::gitlab::Fault::broken("GET", "/merge_requests/1").times(1_000));
+    let journey = restore(journey, copy).await;
+
+    journey.forge.clear_faults();
+    order(&journey, "offboard", json!({ "subject_id": "dana" })).await;
+    assert_eq!(listed_at(&journey, restored_at).await, ["ben", "omar"]);
+}
