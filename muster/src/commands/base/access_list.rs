@@ -43,13 +43,16 @@ pub async fn all_pages(client: &Client, filters: &[(&'static str, Option<String>
         is_unknown_target: false,
         gaps: Vec::new(),
     };
+    let value_of = |wanted: &str| filters.iter().find(|(name, _)| *name == wanted).and_then(|(_, value)| value.as_deref());
+    // `--at DAY` sends that day as both ends of a period.
+    let start = if value_of("since") == value_of("until") { "--at" } else { "--since" };
+    let names = [options::OF_LIST, &[("since", start), ("until", "--until")]].concat();
     let mut cursor = None;
     loop {
         let mut query: Vec<(&str, String)> = filters.iter().filter_map(|(name, value)| Some((*name, value.clone()?))).collect();
         query.push(("limit", PAGE.to_owned()));
         query.extend(cursor.map(|cursor| ("cursor", cursor)));
-        let answer =
-            client.call(Call { query, ..Call::get("/accesses") }).await.map_err(|failure| options::named(&failure, options::OF_LIST))?;
+        let answer = client.call(Call { query, ..Call::get("/accesses") }).await.map_err(|failure| options::named(&failure, &names))?;
         let page: AccessPage<Value> = serde_json::from_value(answer)
             .map_err(|why| Failure::new(Kind::Usage, format!("this version of muster cannot read the list of accesses ({why})")))?;
         all.accesses.extend(page.accesses);

@@ -82,6 +82,7 @@ async fn a_date_of_a_commit_counts_only_between_two_reads() {
     assert_eq!(before.out, "");
     shop.expect("olga", "deploys --at 2999-01-01", 2, "is in the future").await;
 
+    shop.expect("olga", "accesses --at 2999-01-01", 2, "--at: the time is in the future").await;
     shop.expect("olga", "accesses --target bd --since 1h", 0, "Muster knows no target bd").await;
     shop.expect("olga", "accesses --at 2019-01-01 --csv", 0, "NOT COMPLETE: The records of the partition default").await;
     shop.expect("olga", &format!("deploys --at {seen:.10}"), 0, "cart\tprod\tv2").await;

@@ -51,7 +51,7 @@ impl Times {
             When::During { .. } => return Err(wrong("until", ": the period must end after its start")),
         };
         if is_to_come(store, latest).await.map_err(problems::store)? {
-            return Err(wrong(parameter, ": the time is in the future; expires_before lists the accesses that end before a time"));
+            return Err(wrong(parameter, ": the time is in the future"));
         }
         Ok(when)
     }
