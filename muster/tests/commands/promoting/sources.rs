@@ -189,7 +189,8 @@ async fn a_removed_override_ends_a_promotion_only_if_the_source_inherits_an_olde
         let base = format!("imageTag: {inherited}\n");
         let shop = Shop::declaring(&[("base/cart", &base), ("staging/cart", "replicas: 1\n"), ("prod/cart", "imageTag: v1\n")]).await;
         deploy(&shop, "v2 --create").await;
-        let id = shop.promotion("ann", "cart").await;
+        // If staging never had v1, that counts as a hotfix of production.
+        let id = shop.promotion("ann", "cart --rolled-back").await;
 
         shop.expect("olga", &format!("set {} imageTag- --wait", path("staging/cart")), 0, "").await;
 
