@@ -122,6 +122,9 @@ impl<'d> Deploy<'d> {
         hidden.sort_by_key(|path| std::cmp::Reverse(path.len()));
         for path in hidden {
             why = why.replace(&path, "(a file that you may not read)");
+            for name in self.table.known.outlines.get(&path).iter().flat_map(|outline| outline.new_names.values()) {
+                why = why.replace(&format!("name: {name} "), "the new name ");
+            }
         }
         Unplanned::Refused(why)
     }

@@ -254,3 +254,15 @@ fn a_second_run_has_the_edits_of_the_run_that_has_added_an_item() {
     assert_eq!(edits(added, true), edits("resources: [../base]", true));
     assert!(!edits(added, false)[0].edit.create);
 }
+
+#[test]
+fn a_refusal_has_the_new_name_of_an_image_only_for_a_reader_of_its_file() {
+    let layout = KUSTOMIZE.replace("{environment}/patch.yaml", "base/kustomization.yaml");
+    let base = ("shop/base/kustomization.yaml", "resources: [app.yaml]\nimages: [{name: r/shop, newName: private/shop, newTag: v1}]");
+    let own = ("shop/pre/kustomization.yaml", "resources: [../base]\nimages: [{name: r/shop, newTag: v2}]");
+
+    for (readable, advice) in [("shop/", "write name: private/shop there"), ("shop/pre/", "write the new name there")] {
+        let refused = planned_for(readable, &layout, &[BASE, base, own], "shop pre v3");
+        assert!(matches!(&refused, Err(Unplanned::Refused(why)) if why.ends_with(advice)), "{refused:?}");
+    }
+}
