@@ -103,6 +103,10 @@ def version_of_shop(month: Month) -> str:
     return month.repository.text("apps/prod/shop.yaml").split()[-1]
 
 
+def rows(table: str) -> list[list[str]]:
+    return [line.split("\t") for line in table.splitlines()]
+
+
 def roles(month: Month, options: str = "") -> list[tuple[str, str]]:
     accesses: list[Any] = month.person("rita").answer(f"accesses --target billing-db {options}")
     return [(access["subject_id"].partition("@")[0], access["attributes"]["role"]) for access in accesses]
@@ -193,8 +197,8 @@ def the_hold_the_build_number_and_the_rollback_have_survived(month: Month) -> No
     olga = month.person("olga")
     month.job().muster("set shop --env prod 1.2.1 --sequence 821", exits=HELD, says="olga@example.com")
     month.job().muster("set shop --env staging 1.1.9 --sequence 819", exits=LATE)
-    history = olga.muster("history shop --env prod")
-    assert "1.1.0 → 1.2.0" in history and "1.2.0 → 1.1.0" in history, history
+    history = [row[2:5] for row in rows(olga.muster("history shop --env prod"))]
+    same(history[:2], [["1.2.0", "1.1.0", "olga@example.com"], ["1.1.0", "1.2.0", "deploy-jobs"]])
 
     olga.muster("release shop --env prod")
     olga.muster("promote shop --from staging --to prod --dry-run", exits=REFUSED, says="1.2.0 was rolled back in prod")
@@ -205,8 +209,9 @@ def the_hold_the_build_number_and_the_rollback_have_survived(month: Month) -> No
 @step
 def the_auditor_sees_the_true_past(month: Month) -> None:
     rita = month.person("rita")
-    [shop] = [line for line in rita.muster(f"deploys --at {month.times['incident']}").splitlines() if line.startswith("shop")]
-    same(shop.count("1.2.0"), 2)
+    deploys = [row[:3] for row in rows(rita.muster(f"deploys --at {month.times['incident']}"))]
+    same([row for row in deploys if row[2] != "1.1.0"], [["shop", "staging", "1.2.0"], ["shop", "prod", "1.2.0"]])
+    same(len(deploys), 2 * len(SERVICES))
     same(roles(month, f"--at {month.times['incident']}"), [("bob", "admin"), ("dana", "reader"), ("omar", "reader")])
     same(roles(month, f"--at {month.times['on call']}"), [("bob", "admin"), ("dana", "reader"), ("omar", "admin")])
     same(roles(month, f"--at {month.times['after the offboard']}"), [("bob", "admin"), ("omar", "admin")])
