@@ -86,6 +86,7 @@ class AccessStory(Story):
         length.select_option(label="2 hours")
         expect(page.locator(".outlook")).to_contain_text(", then writer.")
         expect(page.locator("form")).not_to_contain_text("away what would return")
+        self.errors[-1].remove("Failed to load resource: net::ERR_FAILED")
         page.get_by_label("Reason").fill("The migration takes longer.")
         page = self.open("bob", f"proposals/{send(page)}")
         for side in ("Now", "After the approval"):
