@@ -1,7 +1,7 @@
 """Steps of page_test.py for the views of the past in the demo."""
 
 import re
-from datetime import UTC, datetime
+from datetime import datetime, timezone
 
 from playwright.sync_api import Page, expect
 
@@ -41,7 +41,7 @@ def sees_what_git_had_at_an_earlier_time(page: Page) -> None:
     expect(main.get_by_role("table")).to_have_count(0)
 
     # The field has only minutes, and the demo may be younger than one.
-    page.goto(f"{page.url.split('#')[0]}#/deploys?view=past&at={datetime.now(UTC):%Y-%m-%dT%H:%M:%SZ}")
+    page.goto(f"{page.url.split('#')[0]}#/deploys?view=past&at={datetime.now(timezone.utc):%Y-%m-%dT%H:%M:%SZ}")
     expect(main).to_contain_text(re.compile("at commit [0-9a-f]{12}"))
     cart = page.get_by_role("table", name=re.compile("^Earlier values")).get_by_role("row").filter(has_text="cart").first
     expect(cart).to_contain_text(re.compile("v13.*differed from staging"))

@@ -64,7 +64,11 @@ async fn with_places_nothing_is_skipped_silently_and_an_offboard_leaves_no_entry
     push(&journey, "teams/broken.yaml", Some("members: [ann\n")).await;
     expect(server.run(&["adopt", "-m", "given by hand"]).await, 1, "not read: teams/broken.yaml");
     expect(server.run(&["drift"]).await, 1, "not read: teams/broken.yaml");
-    expect(server.run(&["offboard", "ann", "-m", "left", "--dry-run"]).await, 1, "they may give access:\n  teams/broken.yaml");
+    expect(
+        server.run(&["offboard", "ann", "-m", "left", "--dry-run"]).await,
+        1,
+        "they may give access:\n  partition default: teams/broken.yaml",
+    );
 
     // Muster has no record of this entry.
     push(&journey, "teams/broken.yaml", Some("members: [ann, cy]\n")).await;
@@ -130,7 +134,11 @@ async fn offboard_fails_while_the_persons_record_has_other_members() {
 
     push(&journey, "teams/all.yaml", Some("users:\n  ann: {groups: []}\n")).await;
     push(&journey, "vault.yaml", Some("$ANSIBLE_VAULT;1.1;AES256\n6162\n")).await;
-    expect(server.run(&["offboard", "ann", "-m", "left"]).await, 1, "they may give access:\n  vault.yaml: it is encrypted");
+    expect(
+        server.run(&["offboard", "ann", "-m", "left"]).await,
+        1,
+        "they may give access:\n  partition default: vault.yaml: it is encrypted",
+    );
     push(&journey, "vault.yaml", None).await;
     expect(server.run(&["offboard", "ann", "-m", "left"]).await, 0, "no entry on the target branches");
 }
