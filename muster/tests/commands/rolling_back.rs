@@ -168,7 +168,8 @@ async fn each_rollback_goes_further_back_and_holds_the_key() {
         assert_eq!(shop.expect("olga", &line, 0, "sent before").await.json()["operation_id"], first["operation_id"]);
         assert_eq!(shop.text(), format!("tag: {value}"));
     }
-    shop.expect("olga", "rollback FILE --yes", 4, "no earlier value for FILE").await;
+    shop.expect("olga", "rollback FILE --yes", 4, "no earlier value for FILE to which it can return; it skips those that were rolled back")
+        .await;
     shop.expect("job", "set FILE tag=v4 --sequence 4", 8, "is held by olga@x.org").await;
     shop.expect("olga", "rollback FILE --to v9 --yes", 4, "does not have this value").await;
     shop.expect("olga", "rollback FILE --to v3 --dry-run", 0, "FILE tag v1 → v3").await;

@@ -280,7 +280,9 @@ fn refusal(obstacle: &Obstacle<'_>, named: &str) -> Problem {
     problems::NOT_FOUND.because(match obstacle {
         Obstacle::TwoReadings(readings) => return two_readings(readings, named),
         Obstacle::NoEarlierValue => {
-            let problem = problems::NOT_FOUND.because(format!("Muster knows no earlier value for {named}"));
+            let skipped = "it skips those that were rolled back before, or that failed to apply";
+            let problem =
+                problems::NOT_FOUND.because(format!("Muster knows no earlier value for {named} to which it can return; {skipped}"));
             return problems::with_facts(problem, Facts { code: Some(RefusalCode::NoEarlierValue), ..Facts::default() });
         }
         Obstacle::NeverHad => format!("the history of {named} does not have this value"),
