@@ -964,7 +964,7 @@ CREATE TABLE file_move (
 -- 7. Popular rows and statistics
 -- =================================================================================================
 
--- A number between two bounds that many callers change at once. See docs/HOT_ROW.md.
+-- A number between two bounds that many callers change at once. See shared/COUNTERS.md.
 CREATE TABLE hot_counter (
   counter_key VARCHAR(128) COLLATE ascii_bin NOT NULL,
   value       BIGINT NOT NULL,

@@ -10,7 +10,7 @@ BUILD_MEASURED := $(if $(BENCH_MUSTER),true,$(BUILD_DIST) --bin muster)
 MEASURED := $(abspath $(or $(BENCH_MUSTER),$(DIST)/muster))
 
 # The build comes first, so that no compiler runs during the measurement. ARGS='--quick' takes a minute and writes nothing.
-bench-hot-row: ## Measure operations on a popular row, merged and plain, with a replica; writes docs/benchmarks (15 minutes)
+bench-hot-row: ## Measure operations on a popular row, merged and plain, with a replica; writes shared/COUNTERS.md (15 minutes)
 	@$(BUILD_DIST) --package muster-bench --bin hot-row
 	@$(MUSTER) with-replicated-mysql -- $(DIST)/hot-row $(ARGS)
 

@@ -9,7 +9,7 @@ use anyhow::{Context, Result, bail};
 use local::gitlab::{Options, PipelinePlan, Scenario, StandIn, Webhook};
 
 pub const USAGE: &str = "\
-  gitlab [OPTION VALUE]…             the GitLab stand-in alone, until Ctrl-C (docs/internals/STAND_IN.md):
+  gitlab [OPTION VALUE]…             the GitLab stand-in alone, until Ctrl-C (crates/servers/STAND_IN.md):
            --repository FOLDER       bare repository, made if absent; without it one that is gone afterwards
            --project GROUP/NAME      acme/access        --project-id NUMBER    7
            --branch NAME             main               --token TEXT           local-token

@@ -5,8 +5,8 @@
 //! orders the processes. Verdicts are given only after the commit; a failed group changes nothing.
 //!
 //! [`Counters`] is such a kind: numbers between two bounds. Requests for one target also form groups
-//! ([`crate::transactions::admit::Admissions`]). `docs/HOT_ROW.md` has an example, which is this module's documentation test.
-#![cfg_attr(doctest, doc = include_str!("../../docs/HOT_ROW.md"))]
+//! ([`crate::transactions::admit::Admissions`]). `shared/COUNTERS.md` has an example, which is this module's documentation test.
+#![cfg_attr(doctest, doc = include_str!("../COUNTERS.md"))]
 
 mod counters;
 mod fold;

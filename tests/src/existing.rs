@@ -28,11 +28,6 @@ impl Existing {
     pub fn has(&self, name: &str) -> bool {
         self.0.contains(name)
     }
-
-    /// Whether a test has this name in any module.
-    pub fn has_called(&self, name: &str) -> bool {
-        self.0.iter().any(|path| path.rsplit("::").next() == Some(name))
-    }
 }
 
 fn collect(folder: &Path, module: &str, names: &mut BTreeSet<String>) {

@@ -55,16 +55,18 @@ pub fn write(name: &str, text: &str) -> Result<()> {
     Ok(())
 }
 
-/// Replaces the results of one benchmark in `docs/benchmarks/admission.md`. The rest of that page says what is measured and how.
+/// Replaces the results of one benchmark in a page of the checkout. The rest of that page says what is measured and how.
 ///
 /// # Errors
 /// If the page cannot be read or written, or lacks the comments around these results.
-pub fn write_results(benchmark: &str, results: &str) -> Result<()> {
-    let page = fs::read_to_string("docs/benchmarks/admission.md").context("cannot read docs/benchmarks/admission.md")?;
+pub fn write_results(path: &str, benchmark: &str, results: &str) -> Result<()> {
+    let page = fs::read_to_string(path).with_context(|| format!("cannot read {path}"))?;
     let begin = format!("<!-- {benchmark} -->\n");
     let end = format!("<!-- end of {benchmark} -->");
 
-    let (before, rest) = page.split_once(begin.as_str()).with_context(|| format!("admission.md lacks {begin}"))?;
-    let (_, after) = rest.split_once(end.as_str()).with_context(|| format!("admission.md lacks {end}"))?;
-    write("admission.md", &format!("{before}{begin}{results}{end}{after}"))
+    let (before, rest) = page.split_once(begin.as_str()).with_context(|| format!("{path} lacks {begin}"))?;
+    let (_, after) = rest.split_once(end.as_str()).with_context(|| format!("{path} lacks {end}"))?;
+    fs::write(path, format!("{before}{begin}{results}{end}{after}")).with_context(|| format!("cannot write {path}"))?;
+    eprintln!("wrote {path}");
+    Ok(())
 }

@@ -1,4 +1,4 @@
-//! Uses `shared::hot_row` in a program, as docs/HOT_ROW.md describes it: a counter, and a row of the program's own table.
+//! Uses `shared::hot_row` in a program, as shared/COUNTERS.md describes it: a counter, and a row of the program's own table.
 
 use std::time::{Duration, Instant};
 

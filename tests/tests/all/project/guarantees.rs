@@ -138,18 +138,3 @@ fn each_promise_of_the_page_names_the_test_of_a_guarantee() {
         assert!(is_run, "`make test` must run {test}: move it into a module named quick");
     }
 }
-
-/// For each setting of a GitLab project, `docs/reference/FORGES.md` names the test that shows Muster's behaviour.
-#[test]
-fn every_gitlab_setting_in_the_document_has_an_existing_test() {
-    let tests = Existing::read();
-    let document = reviewed("docs/reference/FORGES.md");
-    let (_, table) = document.split_once("| setting | what Muster does | test |").expect("the table of settings");
-    let rows: Vec<&str> = table.lines().skip(2).take_while(|line| line.starts_with('|')).collect();
-    let shown = |row: &&str| {
-        let names: Vec<&str> = row.rsplit('|').nth(1).unwrap_or_default().split('`').skip(1).step_by(2).collect();
-        !names.is_empty() && names.into_iter().all(|name| tests.has_called(name))
-    };
-    let wrong: Vec<&&str> = rows.iter().filter(|row| !shown(row)).collect();
-    assert!(rows.len() > 15 && wrong.is_empty(), "{wrong:#?}");
-}

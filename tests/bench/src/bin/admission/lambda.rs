@@ -60,7 +60,7 @@ pub async fn measure(program: String, mut flags: Flags) -> Result<()> {
     }
     println!("{text}");
     if !is_quick {
-        report::write_results("bench-lambda", &text)?;
+        report::write_results("docs/benchmarks/admission.md", "bench-lambda", &text)?;
     }
     Ok(())
 }

@@ -118,7 +118,7 @@ async fn measure() -> Result<()> {
     println!("{text}{}\nProcessor time of the source in µs:\n\n{}", table.text(), profile::table(&profiles).text());
     if !is_quick {
         let json = json!({ "figures": figures, "cells": figures::cells(&results), "statement_us": profile::json(&profiles) });
-        report::write_results("bench-admission", &text)?;
+        report::write_results("docs/benchmarks/admission.md", "bench-admission", &text)?;
         report::write("admission.json", &format!("{json:#}\n"))?;
     }
     Ok(())

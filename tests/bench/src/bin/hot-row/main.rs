@@ -1,4 +1,4 @@
-//! One hot row, with and without merging: `make bench-hot-row`. docs/benchmarks/admission.md says what is measured and how.
+//! One hot row, with and without merging: `make bench-hot-row`. shared/COUNTERS.md says what is measured and how.
 //!
 //! `--quick`: three numbers of clients, one round. `--rounds N`, `--seconds S`. `--clients
 //! 128,512` and `--modes trips,each` measure a part. A partial run is printed, but not written to a file.
@@ -115,7 +115,7 @@ async fn benchmark() -> Result<()> {
     println!("Processor time of the source in µs:\n\n{}", profile::table(&profiles).text());
     if is_whole {
         let json = json!({ "cells": results.json(), "at_random_times": at_random_times, "statement_us": profile::json(&profiles) });
-        report::write_results("bench-hot-row", &page)?;
+        report::write_results("shared/COUNTERS.md", "bench-hot-row", &page)?;
         report::write("hot-row.svg", &chart::svg(&results))?;
         report::write("hot-row.json", &format!("{json:#}\n"))?;
     }
