@@ -1118,7 +1118,7 @@ Resources:
       ServiceToken: !GetAtt MigrateFunction.Arn
       ServiceTimeout: 960
       # The newest migration, and the start of the SHA-256 of docs/sql/grants.sql. A test compares both with the files.
-      Schema: 78
+      Schema: 80
       Grants: "5bdcb705e69e"
       Address: !Sub mysql://${DatabaseHost}:${DatabasePort}/${DatabaseName}
       SecretsReadAt: !Ref SecretsReadAt

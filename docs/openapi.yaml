@@ -541,7 +541,7 @@ paths:
       operationId: postPromotionDecision
       summary: Approve or deny a promotion
       description: >-
-        The decision counts for each service that the caller may decide. The services that it completes are admitted together.
+        The decision counts for each service that the caller may decide. The services that it completes are admitted together, as far as they fit into one merge request.
       requestBody:
         required: true
         description: At most 262,144 bytes.
@@ -684,7 +684,7 @@ paths:
     get:
       operationId: listHandCommits
       summary: The commits that have changed values without Muster, the newest first
-      description: One call reads 5,000 changed keys. So a page may be short or empty although more follow, and a commit may continue on the next page.
+      description: One call reads the commits of 5,000 changed keys. So a page may be short or empty although more follow.
       parameters:
         - { name: text, in: query, description: "The beginning of a commit, or a part of its author, a file, a key or a value.", schema: { type: string } }
         - { name: since, in: query, description: Only commits that Muster has found since then., schema: { type: string, format: date-time } }
@@ -1327,7 +1327,7 @@ paths:
                 action: { enum: [get, try_change, try_rollback, plan_promotion, plan_deploy, deploys_at] }
             examples:
               get: { value: { action: get, target_key: default, path: apps/shop.yaml, at: [image, tag] } }
-              plan_deploy: { value: { action: plan_deploy, target_key: default, service: cart, environment: staging, version: v14 } }
+              plan_deploy: { value: { action: plan_deploy, target_key: default, service: cart, environment: staging, version: v14, idempotency_key: build-14 } }
               deploys_at: { value: { action: deploys_at, target_key: default, time: "2026-01-31T14:00:00Z" } }
       responses:
         "200":
@@ -2216,6 +2216,7 @@ components:
           description: Of the services that the caller may decide now. A decision names it.
           $ref: "#/components/schemas/TextOrNull"
         others_underway: { type: integer, description: So many services are underway that the caller may not see. }
+        is_partly_decided: { type: boolean, description: "The time of the call was too short. Send the decision again, with the new `hash`. Omitted if false." }
         services:
           type: array
           items: { $ref: "#/components/schemas/ServiceOfPromotion" }
@@ -2865,7 +2866,9 @@ components:
             subject_id: { $ref: "#/components/schemas/RelationshipId" }
             target_key: { $ref: "#/components/schemas/RelationshipId" }
             partition: { $ref: "#/components/schemas/PartitionKey" }
-            status: { $ref: "#/components/schemas/AccessStatus" }
+            status:
+              description: For a period, the state at its end. Only there, CLOSED is a role that had ended by then.
+              anyOf: [{ $ref: "#/components/schemas/AccessStatus" }, { enum: [CLOSED] }]
             attributes:
               description: Role and other data of the grant; null if it has none, Muster no longer keeps them, or the caller may not see them.
               type: [object, "null"]
@@ -2985,6 +2988,7 @@ components:
           description: Result of the request in this batch; null while the batch is active.
           enum: [merged, requeued, rejected, failed, withdrawn, expelled, null]
         evidence: { $ref: "#/components/schemas/TextOrNull" }
+        has_own_evidence: { type: boolean, description: "`evidence` is about this request, and not about the whole batch." }
         status:
           description: Current status of the request, which may be in a later batch.
           $ref: "#/components/schemas/RequestStatus"
@@ -3218,11 +3222,12 @@ components:
               type: array
               items:
                 type: object
-                required: [code, field, says]
+                required: [code, field, says, form]
                 properties:
                   code: { type: string, enum: [missing, unknown, not_stored, invalid] }
                   field: { type: [string, "null"], description: "The member, header or query parameter that is wrong, if it is a single one." }
                   says: { type: string, description: "The words after the field's name. If the sentence does not begin with that name, a colon and the whole sentence." }
+                  form: { type: string, enum: [predicate, heading, sentence], description: "Only a `predicate` needs the field's name. Otherwise `says` is complete behind its colon." }
     NoPrincipal:
       allOf:
         - $ref: "#/components/schemas/Problem"

@@ -1,7 +1,7 @@
 -- The tables of Muster, as all migrations together make them. A test compares this file with a migrated database.
 -- It is no migration, so do not create a database from it: run `muster migrate`.
 --
--- Newest migration: 78
+-- Newest migration: 80
 --
 --   1. The core: requests, batches and accesses
 --   2. Around the core: partitions, targets, contents and effects
@@ -760,7 +760,8 @@ CREATE TABLE value_change (
   KEY idx_value_recorded (recorded_at),
   KEY idx_value_current (is_outdated, path, key_name, partition_key, target_key, left_on),
   KEY idx_value_file (path, batch_id DESC, operation_id DESC, number),
-  KEY idx_value_seen (seen_at)
+  KEY idx_value_seen (seen_at),
+  KEY idx_value_commit (commit_sha)
 ) ENGINE = InnoDB;
 
 -- What the title of a change needs after the purge of its content.
@@ -873,6 +874,13 @@ CREATE TABLE branch_commit (
   PRIMARY KEY (project, target_branch, number),
   KEY idx_branch_commit (commit_sha),
   KEY idx_commit_batch (batch_id)
+) ENGINE = InnoDB;
+
+-- One row: the secret with which Muster seals the trailers of its commits. Each backup has it.
+CREATE TABLE seal_key (
+  id     TINYINT NOT NULL,
+  secret VARCHAR(64) COLLATE ascii_bin NOT NULL,
+  PRIMARY KEY (id)
 ) ENGINE = InnoDB;
 
 -- Each move of the position. It tells which commit was the head at an earlier time.

@@ -60,6 +60,9 @@ pub struct Member {
     pub position: u64,
     pub outcome: Option<Named<MemberOutcome>>,
     pub evidence: Option<String>,
+    /// `evidence` is about this request, and not only the message or the merge request of the batch.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_own_evidence: bool,
     pub status: Named<OperationStatus>,
     pub action: Named<Action>,
     pub subject_id: String,

@@ -36,7 +36,7 @@ pub fn input_errors(sentences: &[String], mistakes: &Value) -> Vec<InputError> {
     let mut sent = Vec::<InputError>::deserialize(mistakes).unwrap_or_default().into_iter();
     let joined = |sentence: &String| match sent.next() {
         Some(error) => InputError { sentence: sentence.clone(), ..error },
-        None => InputError { code: MistakeCode::Invalid, field: None, says: sentence.clone(), sentence: sentence.clone() },
+        None => InputError::general(sentence.as_str()),
     };
     sentences.iter().map(joined).collect()
 }

@@ -14,6 +14,19 @@ pub enum MistakeCode {
     Invalid,
 }
 
+/// How `says` follows the name of the field.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum MistakeForm {
+    /// It needs the name: `reason` + ` is missing`.
+    Predicate,
+    /// It is a colon and a statement, and the sentence has the name as a heading.
+    Heading,
+    /// The sentence does not begin with the name.
+    #[default]
+    Sentence,
+}
+
 /// Its JSON is an item of `mistakes` in an answer.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct InputError {
@@ -21,6 +34,8 @@ pub struct InputError {
     pub field: Option<String>,
     /// The words that follow a client's own name for the field.
     pub says: String,
+    #[serde(default)]
+    pub form: MistakeForm,
     /// An answer has the sentences in a list of their own.
     #[serde(skip)]
     pub sentence: String,
@@ -28,7 +43,7 @@ pub struct InputError {
 
 impl InputError {
     pub fn new(code: MistakeCode, field: &str, sentence: String) -> Self {
-        Self { code, field: Some(field.to_owned()), says: format!(": {sentence}"), sentence }.called(field)
+        Self { code, field: Some(field.to_owned()), says: format!(": {sentence}"), form: MistakeForm::Sentence, sentence }.called(field)
     }
 
     pub fn invalid(field: &str, sentence: impl Into<String>) -> Self {
@@ -46,7 +61,7 @@ impl InputError {
     /// A mistake that belongs to no single field.
     pub fn general(sentence: impl Into<String>) -> Self {
         let sentence: String = sentence.into();
-        Self { code: MistakeCode::Invalid, field: None, says: sentence.clone(), sentence }
+        Self { code: MistakeCode::Invalid, field: None, says: sentence.clone(), form: MistakeForm::Sentence, sentence }
     }
 
     /// Several mistakes in the value of one field.
@@ -57,21 +72,20 @@ impl InputError {
     /// If the sentence begins with this name for the field, `says` does not repeat it.
     pub fn called(mut self, name: &str) -> Self {
         if let Some(rest) = self.sentence.strip_prefix(name).filter(|rest| rest.starts_with([' ', ':'])) {
+            self.form = if rest.starts_with(':') { MistakeForm::Heading } else { MistakeForm::Predicate };
             self.says = rest.to_owned();
         }
         self
     }
 
-    /// The same mistake with a part of its sentence. It loses a field whose name does not fit.
-    pub fn shortened_to(self, sentence: String) -> Self {
-        let says = match self.sentence.strip_suffix(self.says.as_str()) {
-            Some(name) => sentence.strip_prefix(name).map(str::to_owned),
-            None => Some(format!(": {sentence}")),
-        };
-        match says {
-            Some(says) => Self { says, sentence, ..self },
-            None => Self { code: self.code, ..Self::general(sentence) },
-        }
+    /// With these words after a client's name for the field.
+    pub fn saying(self, says: &str) -> Self {
+        Self { says: says.to_owned(), form: MistakeForm::Predicate, ..self }
+    }
+
+    /// The same mistake with a part of each text.
+    pub fn shortened(self, part: impl Fn(&str) -> String) -> Self {
+        Self { field: self.field.as_deref().map(&part), says: part(&self.says), sentence: part(&self.sentence), ..self }
     }
 
     pub fn sentences(errors: &[Self]) -> Vec<String> {

@@ -8,8 +8,9 @@ import { button, confirmThen, field, textInput } from "muster/forms.js";
 import { isMe, me } from "muster/header.js";
 import { underway } from "muster/notices.js";
 import { askAddress, askButton, mayAsk } from "muster/offers.js";
+import { atOneTime } from "muster/one_time.js";
 import { repositoryOf } from "muster/titles.js";
-import { unfinishedAccesses } from "muster/unfinished.js";
+import { readOwn, unfinishedAccesses } from "muster/unfinished.js";
 import { ACCESS_STATES, attributesInWords, label, state } from "muster/words.js";
 
 /** @import { Access, ReturningAccess } from "muster/answers.js" */
@@ -105,11 +106,9 @@ async function accessRow(access) {
 
 /** @param {URLSearchParams} query */
 export async function myAccessesView(query) {
-  // In this order, a request that merges in between is in both lists, and not in none.
-  const unfinished = await unfinishedAccesses();
-  const { accesses, next_cursor, behind } =
-    await read("accesses", { subject: me.person ?? me.name, limit: String(ACCESSES_A_PAGE), cursor: query.get("cursor") });
+  const [own, { accesses, next_cursor, behind }] = await atOneTime(readOwn, (all) => all,
+    () => read("accesses", { subject: me.person ?? me.name, limit: String(ACCESSES_A_PAGE), cursor: query.get("cursor") }));
   return screenOf("My accesses", askButton(), behindNotices(behind),
     rows(await Promise.all(accesses.map(accessRow)), "Muster knows no access of yours."),
-    nextPage("More accesses", next_cursor && { cursor: next_cursor }), unfinished);
+    nextPage("More accesses", next_cursor && { cursor: next_cursor }), unfinishedAccesses(own));
 }

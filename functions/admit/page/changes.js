@@ -14,11 +14,6 @@ export function changeList(lines) {
   return lines.length > 0 ? element("ul", { class: "changes" }, lines.map((line) => element("li", {}, line))) : null;
 }
 
-/** The lines about an access without those that only repeat its person and target. @param {string[]} lines */
-export function ownChanges(lines) {
-  return lines.filter((line) => !line.startsWith("entries of "));
-}
-
 /** @param {string} text */
 export function code(text) {
   return element("code", { class: "value" }, escaped(text, HIDDEN));

@@ -8,6 +8,7 @@ import { behindNotices } from "muster/behind.js";
 import { code } from "muster/changes.js";
 import { ago, command, element, empty, link, panel, screenOf, table } from "muster/elements.js";
 import { field, searchForm, textInput } from "muster/forms.js";
+import { atOneTime } from "muster/one_time.js";
 import { pastDeploysView } from "muster/past_deploys.js";
 import { promoteAllButtons, promoteButton } from "muster/promote.js";
 import { quoted } from "muster/proposals.js";
@@ -189,9 +190,9 @@ function attention({ troubles, others }, rejected) {
 /** @param {URLSearchParams} query */
 async function servicesView(query) {
   const [search, cursor, only] = ["search", "cursor", "only"].map((name) => query.get(name));
-  const [{ found, environments, more, problems }, { failed, rejected }] = await Promise.all([
-    readValues([{ search, cursor }], READS_MAX), search ? { failed: [], rejected: [] } : readUnlanded(),
-  ]);
+  const [{ failed, rejected }, { found, environments, more, problems }] = await atOneTime(
+    async () => (search ? { failed: [], rejected: [] } : readUnlanded()), (unlanded) => unlanded.failed,
+    () => readValues([{ search, cursor }], READS_MAX));
   // This comes last, so that no notice is older than the values below it.
   const { behind, partitions } = await read("status");
   const trouble = troublesOf(found, failed);

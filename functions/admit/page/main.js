@@ -9,17 +9,18 @@ import { deploysView } from "muster/deploys.js";
 import { element, link, screenOf } from "muster/elements.js";
 import { button, problem } from "muster/forms.js";
 import { handEditsView } from "muster/hand_edits.js";
-import { fill, me, seesAll, setInboxCount, setMe, showHeader, SIGNED_OUT } from "muster/header.js";
+import { fill, me, seesAll, setMe, showHeader, SIGNED_OUT } from "muster/header.js";
 import { inboxView } from "muster/inbox.js";
 import { myRequestsView } from "muster/my_requests.js";
 import { readNotice, showNotice, tell } from "muster/notices.js";
+import { TRIES_MAX } from "muster/one_time.js";
 import { pastAccessesView } from "muster/past_accesses.js";
 import { personView } from "muster/persons.js";
 import { promotionView } from "muster/promotions.js";
 import { openProposalsView, proposalView } from "muster/proposals.js";
 import { partitionView, queueView } from "muster/queue.js";
 import { batchView, requestView } from "muster/requests.js";
-import { ownReviews, reviewsView, reviewView } from "muster/reviews.js";
+import { countInbox, reviewsView, reviewView } from "muster/reviews.js";
 import { findView } from "muster/search.js";
 import { comeBackFromSignIn, renew, SETTINGS, signInView } from "muster/sign_in.js";
 import { shareSignIn, signOut } from "muster/tabs.js";
@@ -63,11 +64,9 @@ async function view() {
   const caller = await read("me");
   if (me !== SIGNED_OUT && caller.name !== me.name) tell(null);
   setMe(caller);
-  // A view must not fail because of a number in the header. Beside the reviews themselves, that number is as new as they are.
+  // Beside the reviews themselves, the number in the header is as new as they are.
   const showsReviews = ["", "inbox", "decisions", "reviews"].includes(shownView().kind);
-  const [due] = await Promise.all([ownReviews(showsReviews).catch(() => null), readRepositories()]);
-  const inboxCount = me.decisions_for_me + (due?.reviews.length ?? 0);
-  setInboxCount(inboxCount, Boolean(due?.next_cursor));
+  const [inboxCount] = await Promise.all([countInbox(caller, showsReviews), readRepositories()]);
   const first = shownView().kind === "" && await firstView(inboxCount);
   // The user may have chosen a view in between.
   if (first && shownView().kind === "") history.replaceState(null, "", `#/${first}`);
@@ -90,6 +89,14 @@ async function view() {
   if (kind === "edits") return handEditsView(query);
   if (kind === "find") return findView(query);
   return queueView();
+}
+
+/** If the notice learns of an end, the view may be older than that end. */
+async function viewWithNotice() {
+  for (let tries = 1; ; tries++) {
+    const made = await view();
+    if (!await readNotice() || tries === TRIES_MAX) return made;
+  }
 }
 
 /** Finds what has the focus again after the next read. @param {Element | null} focused @returns {string | null} a selector */
@@ -137,8 +144,7 @@ async function refresh() {
   clearTimeout(timer);
   const mine = ++reads;
   try {
-    const made = isInUse() ? null : await view();
-    if (made) await readNotice();
+    const made = isInUse() ? null : await viewWithNotice();
     if (mine !== reads) return;
     // A click is lost if its link is replaced between press and release.
     if (isPressed) {

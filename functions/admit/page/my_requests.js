@@ -4,6 +4,7 @@ import { nextPage } from "muster/address.js";
 import { read } from "muster/api.js";
 import { ago, link, row, rows, screenOf } from "muster/elements.js";
 import { askButton } from "muster/offers.js";
+import { atOneTime } from "muster/one_time.js";
 import { askedTerms, quoted } from "muster/proposals.js";
 import { reasonOf } from "muster/reasons.js";
 import { requestState } from "muster/requests.js";
@@ -43,15 +44,16 @@ export function isProposal(one) {
  */
 async function ownRequests(limit, query) {
   const page = { adopted: "false", limit: String(limit), cursor: query.get("request") };
-  const [open, asked, admitted] = await Promise.all([
-    query.size === 0 ? read("proposals", { view: "mine", status: "OPEN", limit: "100" }) : null,
+  const readOpen = async () =>
+    (query.size === 0 ? (await read("proposals", { view: "mine", status: "OPEN", limit: "100" })).proposals : []);
+  const [open, [asked, admitted]] = await atOneTime(readOpen, (proposals) => proposals, () => Promise.all([
     read("proposals", { view: "mine", limit: String(limit), cursor: query.get("proposal") }),
     read("requests", { ...page, view: "mine" }),
-  ]);
+  ]));
   const all = [...asked.proposals, ...admitted.requests].sort((one, other) => other.created_at.localeCompare(one.created_at));
   const shown = all.slice(0, limit);
   const others = shown.filter((one) => one.status !== "APPROVED" && one.status !== "OPEN");
-  const entries = [...(open?.proposals ?? []), ...others].map((one) => (isProposal(one) ? proposalRow(one) : ownRequestRow(one)));
+  const entries = [...open, ...others].map((one) => (isProposal(one) ? proposalRow(one) : ownRequestRow(one)));
   const cursors = {
     proposal: shown.filter(isProposal).at(-1)?.proposal_id ?? query.get("proposal"),
     request: shown.filter((one) => !isProposal(one)).at(-1)?.operation_id ?? query.get("request"),

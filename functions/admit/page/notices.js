@@ -69,15 +69,18 @@ async function readState(one) {
   else one.colour = status === "MERGED" && withdraw_requested ? "none" : colour;
 }
 
-/** Call it after the reads of a view, so that the notice is not older than the view. */
+/** Call it after the reads of a view, so that the notice is not older than the view. Returns whether something has ended. */
 export async function readNotice() {
   const notice = shown;
+  const ends = () => notice?.sent?.map((one) => one.colour).join();
+  const before = ends();
   try {
     await Promise.all((notice?.sent ?? []).filter((one) => !one.colour || one.mayChange).map(readState));
   } catch (error) {
     if (!(error instanceof Refusal) || error.status !== 404) throw error;
     if (shown === notice) shown = null;
   }
+  return ends() !== before;
 }
 
 /** Such as "Merged: cart, mail. Rejected: pay." @param {Followed[]} sent */

@@ -6,6 +6,7 @@ import { read, readSeldom } from "muster/api.js";
 import { behindNotices } from "muster/behind.js";
 import { element, link, panel, row, rows, screenOf } from "muster/elements.js";
 import { isMe, me, seesAll } from "muster/header.js";
+import { atOneTime } from "muster/one_time.js";
 import { inboxRow } from "muster/proposals.js";
 import { requestRow } from "muster/requests.js";
 import { findRequests } from "muster/search.js";
@@ -35,12 +36,14 @@ async function accessRow(access) {
 export async function personView(person, query) {
   // Only a search finds the requests for all targets of an owner.
   const filter = { subject: person, search: !seesAll() && !isMe(person) && me.is_owner ? person : null };
-  const [{ accesses, next_cursor, behind, is_partial }, { proposals }, found] = await Promise.all([
-    read("accesses", { subject: person, limit: String(ACCESSES_A_PAGE), cursor: query.get("cursor") }),
-    read("proposals", { status: "OPEN", limit: "100" }),
-    findRequests({ ...filter, adopted: "false" }),
-  ]);
-  const open = proposals.filter((one) => one.subject_id.toLowerCase() === person.toLowerCase());
+  const readAsked = async () => {
+    const { proposals } = await read("proposals", { status: "OPEN", limit: "100" });
+    const open = proposals.filter((one) => one.subject_id.toLowerCase() === person.toLowerCase());
+    return { open, found: await findRequests({ ...filter, adopted: "false" }) };
+  };
+  const [{ open, found }, { accesses, next_cursor, behind, is_partial }] = await atOneTime(readAsked,
+    (asked) => [...asked.open, ...asked.found.requests],
+    () => read("accesses", { subject: person, limit: String(ACCESSES_A_PAGE), cursor: query.get("cursor") }));
   const hasMore = found.next_cursor !== null || found.requests.length > REQUESTS_SHOWN;
   const none = (/** @type {string} */ things) => `This person has no ${things}${is_partial ? " that you may see" : ""}.`;
   return screenOf(person, null, behindNotices(behind),

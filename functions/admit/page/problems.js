@@ -17,11 +17,11 @@ const FIELDS = {
   duration_s: "the length of time",
 };
 
-/** @param {{ code: string, field: string | null, says: string }} mistake */
-function mistakeInWords({ code, field, says }) {
+/** @param {{ code: string, field: string | null, says: string, form: string }} mistake */
+function mistakeInWords({ code, field, says, form }) {
   if (field === null) return says;
   if (code === "not_stored") return `this target cannot store ${FIELDS[field] ?? field}: leave it out, or ask an operator`;
-  return says.startsWith(": ") ? says.slice(2) : (FIELDS[field] ?? field) + says;
+  return form === "predicate" ? (FIELDS[field] ?? field) + says : says.slice(": ".length);
 }
 
 /**

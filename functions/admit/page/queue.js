@@ -7,6 +7,7 @@ import { lastWeek } from "muster/charts.js";
 import { burstButton } from "muster/demo.js";
 import { command, duration, element, empty, link, panel, screenOf, time } from "muster/elements.js";
 import { laneOf } from "muster/lanes.js";
+import { atOneTime } from "muster/one_time.js";
 import { quoted } from "muster/proposals.js";
 import { batchTable } from "muster/requests.js";
 import { releaseHoldButton } from "muster/rollback.js";
@@ -43,7 +44,8 @@ function holdRow(hold, all) {
 
 /** @param {string | null} key of the only partition to show */
 async function readQueue(key) {
-  const [status, { holds }, { failed, rejected }] = await Promise.all([read("status", { view: "queue" }), read("holds"), readUnlanded()]);
+  const [{ failed, rejected }, [status, { holds }]] = await atOneTime(readUnlanded, (unlanded) => unlanded.failed,
+    () => Promise.all([read("status", { view: "queue" }), read("holds")]));
   const batches = JSON.stringify([
     key, status.partitions.map((one) => [one.active_batch?.batch_id, one.failed_pipelines?.count]),
     status.lanes?.map((lane) => lane.merged[0]?.batch.batch_id),
@@ -80,7 +82,8 @@ export async function queueView() {
 
 /** @param {string} key */
 export async function partitionView(key) {
-  const [queue, { batches }] = await Promise.all([readQueue(key), read("batches", { partition: key, limit: "50" })]);
+  const [{ batches }, queue] = await atOneTime(() => read("batches", { partition: key, limit: "50" }), (page) => page.batches,
+    () => readQueue(key));
   const { status, attention, lanes, week } = queue;
   if (lanes.length === 0) throw new Refusal(404, `There is no partition ${key}.`);
   return screenOf(`Partition ${key}`, link("#/find?status=WAITING", "Requests that wait", { class: "button" }), troubles(status),

@@ -3,9 +3,10 @@
 import { afterwardsInWords } from "muster/accesses.js";
 import { read } from "muster/api.js";
 import { applyInWords } from "muster/apply.js";
-import { arrow, changeList, code, ownChanges, valueList } from "muster/changes.js";
+import { arrow, changeList, code, valueList } from "muster/changes.js";
 import { ago, between, duration, element, factList, link, linked, outside, panel, row, rows, screenOf, table,
   time } from "muster/elements.js";
+import { atOneTime } from "muster/one_time.js";
 import { quoted } from "muster/proposals.js";
 import { nextStep, reasonOf, waitingNotice } from "muster/reasons.js";
 import { releaseHoldButton, undoButton } from "muster/rollback.js";
@@ -51,17 +52,11 @@ export function requestRow(request) {
   ], requestState(request));
 }
 
-/**
- * @param {Member} member
- * @param {Batch} batch
- */
-function memberRow(member, batch) {
+/** @param {Member} member */
+function memberRow(member) {
   const outcome = member.outcome ? label(OUTCOMES, member.outcome) : label(REQUEST_STATES, member.status);
   const present = REQUEST_STATES[member.status]?.[0] ?? member.status;
-  // The batch's view has the reason and the merge request already.
-  const repeatsBatch = member.evidence === batch.message || member.evidence === batch.merge_request?.url;
-  const hasOwnEvidence = !repeatsBatch && member.status !== "WITHDRAWN";
-  const details = [present !== outcome.textContent && `now ${present}`, hasOwnEvidence && linked(member.evidence)];
+  const details = [present !== outcome.textContent && `now ${present}`, member.has_own_evidence && linked(member.evidence)];
   return row(requestLink(member), details, outcome);
 }
 
@@ -77,7 +72,8 @@ export function timeline(moments) {
 
 /** @param {string} id */
 export async function batchView(id) {
-  const batch = await read(`batches/${encodeURIComponent(id)}`);
+  // The server reads the members after the batch.
+  const [batch] = await atOneTime(() => read(`batches/${encodeURIComponent(id)}`), (one) => [one], async () => null);
   const [text, colour] = BATCH_STATES[batch.status] ?? [batch.status, "none"];
   const trigger = batch.trigger.replaceAll("_", " ");
   const isActive = !batch.settled_at;
@@ -96,7 +92,7 @@ export async function batchView(id) {
   const reason = reasonOf(batch);
   return screenOf([`Batch ${batch.batch_id} `, label(BATCH_STATES, batch.status)], null,
     reason && element("p", { class: `notice ${colour}` }, reason), factsAndMoments(facts, moments),
-    panel("Requests", null, rows(batch.members.map((member) => memberRow(member, batch)), "None of its requests is yours.")));
+    panel("Requests", null, rows(batch.members.map(memberRow), "None of its requests is yours.")));
 }
 
 /**
@@ -109,10 +105,10 @@ function factsAndMoments(facts, moments) {
 }
 
 /** @param {Request} request @returns {[string, Part | Part[]][]} */
-function valueFacts({ values = [], changes = [], status, target_key }) {
-  if (values.length === 0) return [["Changes", changeList(changes)]];
+function valueFacts({ values = [], changes, status, target_key }) {
+  if (values.length === 0) return [["Changes", changes && (changeList(changes) ?? "Muster no longer keeps them.")]];
   const isListed = values.length < VALUES_MAX && values.every((value) => value.new !== null);
-  if (values.length > 1) return [["Values", valueList(values)], ["Changes", isListed ? null : changeList(changes)]];
+  if (values.length > 1) return [["Values", valueList(values)], ["Changes", isListed ? null : changeList(changes ?? [])]];
   const [value] = values;
   const inherited = value.old_inherited ?? value.new_inherited;
   return [
@@ -130,7 +126,7 @@ function askedFacts(request) {
     ["Role", attributesInWords(request.attributes)], ["Ends", time(request.expires_at)],
     ["Then", request.afterwards && afterwardsInWords(request.afterwards)],
     ["Access now", request.binding && (ACCESS_NOW[request.binding.status] ?? request.binding.status)],
-    ["Changes", changeList(ownChanges(request.changes ?? []))],
+    ["Changes", changeList(request.changes ?? [])],
   ];
 }
 
@@ -151,12 +147,13 @@ function outcomeNotice(request, colour) {
 
 /** @param {string} id */
 export async function requestView(id) {
-  const request = await read(`requests/${encodeURIComponent(id)}`);
-  const batch = request.batch_id ? await read(`batches/${request.batch_id}`) : null;
+  const [request, { batch, holds }] = await atOneTime(() => read(`requests/${encodeURIComponent(id)}`), (one) => [one], async (one) => ({
+    batch: one.batch_id ? await read(`batches/${one.batch_id}`) : null,
+    holds: one.action === "change" ? (await read("holds")).holds : [],
+  }));
   const [text, colour] = REQUEST_STATES[request.superseded_by ? "superseded" : request.status] ?? [request.status, "none"];
   const applied = request.apply && applyInWords(request.apply);
   const approvers = request.approvers?.join(", ");
-  const holds = request.action === "change" ? (await read("holds")).holds : [];
   const hold = holds.find((one) => one.operation_id === request.operation_id);
   const facts = factList([
     ...askedFacts(request), ["Hold", hold && "in force: it stops other changes of these keys"],

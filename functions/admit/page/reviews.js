@@ -5,7 +5,7 @@ import { go, nextPage, withQuery } from "muster/address.js";
 import { kept, post, read, readSeldom, Refusal } from "muster/api.js";
 import { element, empty, link, panel, row, rows, screenOf, table } from "muster/elements.js";
 import { button, confirmThen, field, textInput, writingForm } from "muster/forms.js";
-import { me } from "muster/header.js";
+import { me, setInboxCount } from "muster/header.js";
 import { failed, succeeded, underway } from "muster/notices.js";
 import { approval, below, downloadButton, reasons, since } from "muster/targets.js";
 import { repositoryOf } from "muster/titles.js";
@@ -46,6 +46,18 @@ function targetRows(reviews) {
 /** The first reviews that wait for the caller. @param {boolean} [isShown] the view shows reviews, so it needs the present ones */
 export async function ownReviews(isShown) {
   return me.has_reviews && me.person ? readSeldom("reviews", { limit: PAGE }, isShown) : { reviews: [], next_cursor: null };
+}
+
+/**
+ * Sets the number in the header, and returns it. A view must not fail because of that number.
+ * @param {{decisions_for_me: number}} caller
+ * @param {boolean} [isShown] as for `ownReviews`
+ */
+export async function countInbox(caller, isShown) {
+  const due = await ownReviews(isShown).catch(() => null);
+  const count = caller.decisions_for_me + (due?.reviews.length ?? 0);
+  setInboxCount(count, Boolean(due?.next_cursor));
+  return count;
 }
 
 /** It has the answer that the header has just read. */

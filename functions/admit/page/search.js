@@ -7,6 +7,7 @@ import { readValues, valueTables } from "muster/deploys.js";
 import { element, link, panel, rows, screenOf } from "muster/elements.js";
 import { field, searchForm, textInput } from "muster/forms.js";
 import { me, seesAll } from "muster/header.js";
+import { atOneTime } from "muster/one_time.js";
 import { inboxRow } from "muster/proposals.js";
 import { batchTable, requestRow } from "muster/requests.js";
 import { personLink } from "muster/titles.js";
@@ -72,7 +73,7 @@ async function withCommit(search) {
     if (found.length > 0) return panel("Merged by this commit", null, batchTable(found));
     cursor = page.next_cursor;
   }
-  return null;
+  return cursor && element("p", { class: "quiet" }, `None of the newest ${READS_MAX * 100} batches has merged this commit.`);
 }
 
 /** @param {Record<string, string>} query of `GET /values/commits` */
@@ -86,7 +87,7 @@ async function byHand(query) {
 
 /** A section for each other kind of thing that has the text. @param {string} search */
 async function otherFinds(search) {
-  const [ids, commit, commits, persons, values, { proposals }] = await Promise.all([
+  const [ids, commit, commits, persons, values, { proposals, next_cursor }] = await Promise.all([
     withId(search), withCommit(search), byHand({ text: search, limit: FOUND_COMMITS_MAX }), findPersons(search),
     readValues([{ search, limit: VALUES_MAX }, { value: search, limit: VALUES_MAX }], 1).catch(nullIfRefused),
     read("proposals", { status: "OPEN", limit: "100" }),
@@ -94,11 +95,12 @@ async function otherFinds(search) {
   const open = proposals.filter((one) =>
     [one.subject_id, one.target_key, one.requester, ...one.changes].join("\n").toLowerCase().includes(search.toLowerCase()));
   return [
-    ids, commit, commits,
+    ids, !ids && commit, commits,
     persons.length > 0 && panel("Persons", persons.length > PERSONS_MAX && link(withQuery("#/targets", { search }), "More persons"),
       element("div", { class: "choices" }, persons.slice(0, PERSONS_MAX).map(personLink))),
     values && values.found.length > 0 && panel("Values now", values.more && link("#/deploys", "All values"), valueTables(values)),
-    open.length > 0 && panel("Waiting for approval", null, rows(open.map(inboxRow))),
+    (open.length > 0 || next_cursor) && panel("Waiting for approval", next_cursor && link("#/proposals", "All that wait"),
+      rows(open.map(inboxRow), "None among the newest ones.")),
   ].filter(Boolean);
 }
 
@@ -119,10 +121,10 @@ function stateList(chosen) {
 export async function findView(query) {
   const filter = Object.fromEntries(FILTERS.map((name) => [name, query.get(name)]));
   filter.search &&= filter.search.replace(/^\.\//, "");
-  const [{ requests, next_cursor }, found, recent] = await Promise.all([
-    requestsFor({ ...filter, adopted: "false" }), filter.search && query.size === 1 ? otherFinds(filter.search) : [],
-    query.size === 0 && byHand({ since: recentSince(), limit: RECENT_COMMITS_MAX }),
-  ]);
+  const search = query.size === 1 && filter.search;
+  const [{ requests, next_cursor }, found] = await atOneTime(() => requestsFor({ ...filter, adopted: "false" }),
+    (page) => (search ? page.requests : []), async () => (search ? otherFinds(search) : []));
+  const recent = query.size === 0 && await byHand({ since: recentSince(), limit: RECENT_COMMITS_MAX });
   const others = recent ? [recent] : found;
   const kept = { subject: filter.subject, target: filter.target, break_glass: filter.break_glass };
   const limits = [kept.subject && `for ${kept.subject}`, kept.target && `for ${kept.target}`, kept.break_glass && "with break-glass"];
@@ -134,7 +136,7 @@ export async function findView(query) {
     searchForm(withQuery("#/find", kept), "Search", field("Id, value, file or person", text), field("State", stateList(filter.status))),
     me.is_owner && !seesAll() && !filter.search && !limit
       && element("p", { class: "quiet" }, "These are your own requests. A search also finds those for the targets that you own."),
-    others, others.length > 0 ? requests.length > 0 && panel("Requests", null, list) : list,
+    others, others.length > 0 ? (requests.length > 0 || next_cursor) && panel("Requests", null, list) : list,
     nextPage("Older requests", next_cursor && { cursor: next_cursor }));
   if (filter.search) view.dataset.againMs = String(AGAIN_MS);
   return view;

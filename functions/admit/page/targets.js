@@ -9,6 +9,7 @@ import { button } from "muster/forms.js";
 import { isMe, me, seesAll } from "muster/header.js";
 import { showProblem } from "muster/notices.js";
 import { findOffers, nameSearch } from "muster/offers.js";
+import { atOneTime } from "muster/one_time.js";
 import { quoted } from "muster/proposals.js";
 import { findPersons } from "muster/search.js";
 import { isNoTarget, personLink, repositoryOf, targetLink, withRepository } from "muster/titles.js";
@@ -109,10 +110,9 @@ export function reasons(access) {
  * @param {URLSearchParams} query
  */
 export async function holdersView(target, query) {
-  const [{ accesses, next_cursor, behind, is_partial }, { offers: [offer] }] = await Promise.all([
-    read("accesses", { target, limit: "100", cursor: query.get("cursor") }),
-    read("offers", { target, view: "review" }),
-  ]);
+  const [{ accesses, next_cursor, behind, is_partial }, { offers: [offer] }] = await atOneTime(
+    () => read("accesses", { target, limit: "100", cursor: query.get("cursor") }), (page) => page.accesses,
+    () => read("offers", { target, view: "review" }));
   const mayRemove = (/** @type {Access} */ access) =>
     access.status === "ACTIVE" && (isMe(access.subject_id) ? offer?.may_revoke : offer?.may_revoke_others);
   const lines = accesses.map((access) => [

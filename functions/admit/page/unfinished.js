@@ -21,23 +21,27 @@ function isUnfinished(one, all) {
   return !isAskedAgain && Date.now() - Date.parse(end ?? one.created_at) < ENDED_FOR_MS;
 }
 
-/** @param {(one: Request | Proposal) => boolean} isWanted */
-async function unfinishedPanel(isWanted) {
+/** The caller's newest proposals and requests, the newest first. */
+export async function readOwn() {
   // In this order, a proposal that is approved in between has its request.
   const { proposals } = await read("proposals", { view: "mine" });
   const { requests } = await read("requests", { view: "mine", adopted: "false", limit: "100" });
+  return [...proposals, ...requests].sort((one, other) => other.created_at.localeCompare(one.created_at));
+}
 
-  const all = [...proposals, ...requests].sort((one, other) => other.created_at.localeCompare(one.created_at));
+/** @param {(Request | Proposal)[]} all @param {(one: Request | Proposal) => boolean} isWanted */
+function unfinishedPanel(all, isWanted) {
   const shown = all.filter((one) => isWanted(one) && isUnfinished(one, all)).slice(0, SHOWN_MAX);
   return shown.length > 0 && panel("Requested, and not in Git", link("#/requests", "All my requests"),
     rows(shown.map((one) => (isProposal(one) ? proposalRow(one) : ownRequestRow(one)))));
 }
 
-export function unfinishedAccesses() {
-  return unfinishedPanel((one) => one.action !== "change");
+/** @param {(Request | Proposal)[]} own */
+export function unfinishedAccesses(own) {
+  return unfinishedPanel(own, (one) => one.action !== "change");
 }
 
-/** Those that have needed a decision, and have got it or ended without one. */
-export function unfinishedAfterDecision() {
-  return unfinishedPanel((one) => (isProposal(one) ? one.status !== "OPEN" : Boolean(one.proposal_id)));
+/** Those that have needed a decision, and have got it or ended without one. @param {(Request | Proposal)[]} own */
+export function unfinishedAfterDecision(own) {
+  return unfinishedPanel(own, (one) => (isProposal(one) ? one.status !== "OPEN" : Boolean(one.proposal_id)));
 }

@@ -58,6 +58,11 @@ impl Event {
         self.0.contains_key(flag)
     }
 
+    /// The operator who gives the order.
+    pub fn actor(&self) -> Option<Principal> {
+        Principal::parse(self.0.get("actor")?.as_str()?).ok()
+    }
+
     /// Removes a member, and returns whether it had a value.
     pub fn remove(&mut self, name: &str) -> bool {
         self.0.remove(name).is_some_and(|value| !value.is_null())
@@ -135,7 +140,7 @@ fn quoted(text: &str) -> String {
 pub fn unknown_field(name: &str) -> Halt {
     let name = quoted(name);
     let error = InputError::unknown(&name, format!("the action has no field {name:?}"));
-    InputError { says: " is no field of the action".to_owned(), ..error }.into()
+    error.saying(" is no field of the action").into()
 }
 
 pub fn wrong(field: &str, sentence: impl Into<String>) -> Halt {

@@ -2,7 +2,7 @@
 
 import re
 
-from playwright.sync_api import Locator, Page, expect
+from playwright.sync_api import Locator, Page, Route, expect
 
 from browser.chromium import look, open_view, read_again, read_until
 from browser.story import Story
@@ -66,6 +66,22 @@ class AccessStory(Story):
         read_again(page)
         expect(unfinished).to_have_count(0)
         look(page, "temporary role")
+
+    def a_merge_between_two_reads_shows_no_request_beside_its_access(self) -> None:
+        """The first read of the requests gets the state before the merge."""
+
+        def before_the_merge(route: Route) -> None:
+            page = route.fetch().json()
+            page["requests"][0]["status"] = "IN_BATCH"
+            route.fulfill(json=page)
+
+        for view, tab in (("accesses", "My accesses"), ("persons/ann@example.com", "ann@example.com")):
+            page = self.open("ann", "ask")
+            page.route(re.compile(r"/requests\?.*adopted"), before_the_merge, times=1)
+            page.evaluate(f"location.hash = '#/{view}'")
+            expect(page.get_by_role("heading", level=1)).to_have_text(tab)
+            shown = page.locator("main").inner_text()
+            assert "then writer" in shown and "in a batch" not in shown, shown
 
     def an_extension_keeps_the_role_that_returns(self) -> None:
         page = self.open("ann", "accesses")

@@ -44,7 +44,7 @@ class DeployStory(Story):
             search(page, text)
             expect(commits.first).to_have_text(line)
         far_back = re.compile(r"/values/commits\?.*text=dora")
-        page.route(far_back, lambda route: route.fulfill(json={"commits": [], "next_cursor": "0"}))
+        page.route(far_back, lambda route: route.fulfill(json={"commits": [], "next_cursor": "2999-01-01T00:00:00Z_0_a_0"}))
         search(page, "dora")
         older = page.get_by_role("link", name="Search older commits")
         expect(older).to_be_visible()

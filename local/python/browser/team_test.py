@@ -32,6 +32,7 @@ def main(arguments: list[str]) -> None:
         accesses.tell(
             accesses.the_form_marks_what_is_required_and_takes_any_length,
             accesses.the_requester_sees_her_approved_request_until_it_is_in_git,
+            accesses.a_merge_between_two_reads_shows_no_request_beside_its_access,
             accesses.an_extension_keeps_the_role_that_returns,
             accesses.a_person_ends_only_her_temporary_role,
             accesses.a_role_for_another_person_can_return_too,

@@ -25,13 +25,13 @@ use crate::error::StoreError;
 use crate::read::secrets::AllPatterns;
 use crate::sql::sql;
 use crate::store::Store;
-pub use asked::{Asked, AskedValue, LISTED_MAX, of_requests};
+pub use asked::{AllValues, Asked, AskedValue, LISTED_MAX, all_values, of_requests};
 pub use ended::purged_rollbacks;
 pub(crate) use ended::{AskedKey, PurgedChange};
 
 /// `muster history` and a rollback read this many changes of a file.
 pub const HISTORY_MAX: u32 = 1_000;
-/// One read of the commits by hand has this many changed keys.
+/// One read finds the commits by hand of this many changed keys.
 const BY_HAND_MAX: u32 = 5_000;
 /// Rows that [`keys_after`] reads. A key has about two.
 const SECTION_ROWS: usize = 12_000;
@@ -117,14 +117,29 @@ const READ_OF_REQUEST: &str = select_landed!(
     " AND own.operation_id = ? ORDER BY changed.number"
 );
 
+const READ_SINCE_REQUESTS: &str = select_landed!(
+    "values.read_since_requests",
+    "JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS listed \
+    STRAIGHT_JOIN operation own FORCE INDEX (PRIMARY) ON own.operation_id = listed.operation_id \
+    STRAIGHT_JOIN value_change own_key FORCE INDEX (PRIMARY) ON own_key.batch_id = own.batch_id AND own_key.operation_id = own.operation_id \
+    STRAIGHT_JOIN value_change changed FORCE INDEX (idx_value_file) \
+        ON changed.path = own_key.path AND changed.batch_id >= own_key.batch_id AND changed.key_name = own_key.key_name",
+    ""
+);
+
 /// A first value has an author only if its commit has added the key.
-const READ_BY_HAND: &str = select_landed!(
-    "values.read_by_hand",
-    "value_change changed FORCE INDEX (idx_value_seen)",
-    " AND changed.seen_at >= CAST(? AS DATETIME(6)) AND changed.seen_at <= CAST(? AS DATETIME(6)) \
-        AND (changed.seen_at < CAST(? AS DATETIME(6)) OR (changed.batch_id, changed.operation_id, changed.number) < (?, ?, ?)) \
-        AND (NOT (changed.old_value <=> changed.new_value) OR changed.author IS NOT NULL) \
-    ORDER BY changed.seen_at DESC, changed.batch_id DESC, changed.operation_id DESC, changed.number DESC LIMIT ?"
+const LIST_BY_HAND: &str = "/* values.list_by_hand */ SELECT seen_at, batch_id, operation_id, number, commit_sha \
+    FROM value_change FORCE INDEX (idx_value_seen) \
+    WHERE seen_at >= CAST(? AS DATETIME(6)) AND seen_at <= CAST(? AS DATETIME(6)) \
+        AND (seen_at < CAST(? AS DATETIME(6)) OR (batch_id, operation_id, number) < (?, ?, ?)) \
+        AND commit_sha IS NOT NULL AND left_on IS NULL AND (NOT (old_value <=> new_value) OR author IS NOT NULL) \
+    ORDER BY seen_at DESC, batch_id DESC, operation_id DESC, number DESC LIMIT ?";
+
+const READ_OF_COMMITS: &str = select_landed!(
+    "values.read_of_commits",
+    "JSON_TABLE(?, '$[*]' COLUMNS (sha {KEY} PATH '$')) AS listed \
+    STRAIGHT_JOIN value_change changed FORCE INDEX (idx_value_commit) ON changed.commit_sha = listed.sha",
+    " AND (NOT (changed.old_value <=> changed.new_value) OR changed.author IS NOT NULL)"
 );
 
 pub(crate) const READ_BRANCHES: &str =
@@ -244,21 +259,69 @@ pub async fn of_merged(store: &Store, operation: &OperationId) -> Result<Vec<Lan
     landed(store, READ_OF_REQUEST, (operation,)).await
 }
 
+/// A value that a request has merged, and the later changes of its key on that branch, the oldest first.
+#[derive(Debug)]
+pub struct Followed {
+    pub own: Landed,
+    pub later: Vec<Landed>,
+}
+
+/// By the id of each of these requests that is merged.
+pub async fn since_requests(store: &Store, ids: &BTreeSet<&str>) -> Result<BTreeMap<String, Vec<Followed>>, StoreError> {
+    let mut found: BTreeMap<String, Vec<Followed>> = BTreeMap::new();
+    if ids.is_empty() {
+        return Ok(found);
+    }
+    let branches = Branches::read(store).await?;
+    let mut rows = landed(store, READ_SINCE_REQUESTS, (json!(ids).to_string(),)).await?;
+    rows.sort_by(|a, b| (a.position(), a.number).cmp(&(b.position(), b.number)));
+    rows.dedup_by(|a, b| a.position() == b.position() && a.number == b.number);
+
+    let mut by_key: BTreeMap<(&str, &str, &str), Vec<&Landed>> = BTreeMap::new();
+    for row in &rows {
+        by_key.entry((branches.of(&row.partition_key), row.path.as_str(), row.key.as_str())).or_default().push(row);
+    }
+    for changes in by_key.values() {
+        for &own in changes {
+            let Some(id) = own.operation_id.as_ref().filter(|id| ids.contains(id.as_str())) else { continue };
+            let later = changes.iter().copied().filter(|change| change.position() > own.position()).cloned().collect();
+            found.entry(id.to_string()).or_default().push(Followed { own: own.clone(), later });
+        }
+    }
+    Ok(found)
+}
+
 /// A row in the order of the commits by hand.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct SeenRow {
     pub at: Moment,
     pub id: current::RowId,
 }
 
-/// What the commits of others have changed since a time and before a row, the newest first. Also returns the last row if older ones
-/// may follow.
+impl SeenRow {
+    pub fn of(change: &Landed) -> Self {
+        Self { at: change.merged_at, id: (change.batch_id, change.entry.clone(), change.number) }
+    }
+}
+
+/// All changes of the commits of others that have one of the next rows since a time and before a row. Also returns the last of those
+/// rows if older ones may follow.
 pub async fn by_hand(store: &Store, since: Moment, before: Option<&SeenRow>) -> Result<(Vec<Landed>, Option<SeenRow>), StoreError> {
     let at = before.map_or_else(|| "9999-12-31".to_owned(), |row| row.at.to_sql());
     let (batch, entry, number) = before.map_or((BatchId(0), String::new(), 0), |row| row.id.clone());
-    let rows = landed(store, READ_BY_HAND, (since, &at, &at, batch, entry, number, BY_HAND_MAX)).await?;
+    let rows: Vec<SeenCommit> = store.rows(LIST_BY_HAND, (since, &at, &at, batch, entry, number, BY_HAND_MAX)).await?;
 
-    let last =
-        rows.get(BY_HAND_MAX as usize - 1).map(|row| SeenRow { at: row.merged_at, id: (row.batch_id, row.entry.clone(), row.number) });
-    Ok((rows, last))
+    let commits: BTreeSet<&str> = rows.iter().map(|row| row.commit_sha.as_str()).collect();
+    let changes = landed(store, READ_OF_COMMITS, (json!(commits).to_string(),)).await?;
+    let last = rows.get(BY_HAND_MAX as usize - 1);
+    Ok((changes, last.map(|row| SeenRow { at: row.seen_at, id: (row.batch_id, row.operation_id.clone(), row.number) })))
+}
+
+#[derive(FromRow)]
+struct SeenCommit {
+    seen_at: Moment,
+    batch_id: BatchId,
+    operation_id: String,
+    number: u32,
+    commit_sha: String,
 }

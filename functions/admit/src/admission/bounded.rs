@@ -23,15 +23,14 @@ pub(crate) fn bounded(mut results: Vec<Value>) -> Vec<Value> {
 
 fn shorten(problem: &mut Value) {
     let Some(errors) = problem.get("errors").and_then(Value::as_array) else { return };
-    let sentence = errors.first().and_then(Value::as_str).unwrap_or_default().to_owned();
-    let first: String = sentence.chars().take(ERROR_CHARS).collect();
+    let beginning = |text: &str| text.chars().take(ERROR_CHARS).collect::<String>();
+    let first = beginning(errors.first().and_then(Value::as_str).unwrap_or_default());
     let detail = format!(
         "nothing was done; errors contains only the first of {} reasons; to get all reasons, send fewer items in one call",
         errors.len()
     );
     if let Ok(error) = InputError::deserialize(&problem["mistakes"][0]) {
-        let short = InputError { sentence, ..error }.shortened_to(first.clone());
-        problem["mistakes"] = json!([short]);
+        problem["mistakes"] = json!([error.shortened(beginning)]);
     }
     problem["errors"] = json!([first]);
     problem["detail"] = json!(detail);

@@ -63,7 +63,7 @@ pub(crate) fn with_facts(problem: Problem, facts: Facts) -> Problem {
 
 /// A wrong value of a query parameter. `says` follows its name.
 pub(crate) fn of_parameter(name: &str, says: &str) -> InputError {
-    InputError { says: says.to_owned(), ..InputError::invalid(name, format!("the query parameter {name}{says}")) }
+    InputError::invalid(name, format!("the query parameter {name}{says}")).saying(says)
 }
 
 /// More ids match the parameter `id` than one call reads.
@@ -84,7 +84,7 @@ const ERROR_CHARS: usize = 500;
 /// The request is not valid.
 pub(crate) fn invalid(errors: Vec<InputError>) -> Problem {
     let more = errors.len().saturating_sub(ERRORS_MAX);
-    let mut errors: Vec<InputError> = errors.into_iter().take(ERRORS_MAX).map(clipped).collect();
+    let mut errors: Vec<InputError> = errors.into_iter().take(ERRORS_MAX).map(|error| error.shortened(clipped)).collect();
     if more > 0 {
         errors.push(InputError::general(format!("and there are {more} more reasons")));
     }
@@ -94,14 +94,14 @@ pub(crate) fn invalid(errors: Vec<InputError>) -> Problem {
 }
 
 /// Removes the middle of a long error, which contains the quoted value. The end stays, because it says what is wrong with the value.
-fn clipped(error: InputError) -> InputError {
-    let count = error.sentence.chars().count();
+fn clipped(text: &str) -> String {
+    let count = text.chars().count();
     if count <= ERROR_CHARS {
-        return error;
+        return text.to_owned();
     }
-    let head: String = error.sentence.chars().take(ERROR_CHARS / 2).collect();
-    let tail: String = error.sentence.chars().skip(count - ERROR_CHARS / 2).collect();
-    error.shortened_to(format!("{head} … {tail}"))
+    let head: String = text.chars().take(ERROR_CHARS / 2).collect();
+    let tail: String = text.chars().skip(count - ERROR_CHARS / 2).collect();
+    format!("{head} … {tail}")
 }
 
 pub(crate) fn no_principal(why: &str) -> Problem {
@@ -212,7 +212,7 @@ mod tests {
         assert_eq!(answer["mistakes"][0]["field"], "change");
         assert_eq!(super::invalid(vec![super::InputError::general("short")]).to_json()["errors"], serde_json::json!(["short"]));
         let parts = &super::invalid(vec![super::InputError::missing("subject_id", "subject_id is missing")]).to_json()["mistakes"];
-        assert_eq!(*parts, serde_json::json!([{ "code": "missing", "field": "subject_id", "says": " is missing" }]));
+        assert_eq!(*parts, serde_json::json!([{ "code": "missing", "field": "subject_id", "says": " is missing", "form": "predicate" }]));
     }
 
     #[test]

@@ -2,7 +2,7 @@
 //! It replaces nothing within a sentence, because that can contain the user's own names.
 
 use api::problems::{MistakeCode, RefusalCode, input_errors};
-use model::input_error::InputError;
+use model::input_error::{InputError, MistakeForm};
 use serde::Deserialize;
 
 use crate::client::failure::Failure;
@@ -46,11 +46,10 @@ pub fn mistakes(errors: &[InputError], names: &Names) -> String {
     worded.join("; ")
 }
 
-fn with_option(InputError { code, field, says, sentence }: &InputError, names: &Names) -> Option<String> {
+fn with_option(InputError { code, field, says, form, .. }: &InputError, names: &Names) -> Option<String> {
     let field = field.as_deref()?;
     // These sentences are complete without the name of an option.
-    let has_heading = says.starts_with(':') && sentence.starts_with(field) && !field.starts_with("change.");
-    if has_heading || says.ends_with(sentence.as_str()) {
+    if *form == MistakeForm::Sentence || (*form == MistakeForm::Heading && !field.starts_with("change.")) {
         return None;
     }
     Some(match names.iter().chain(USUAL).find(|(known, _)| *known == field) {
@@ -58,7 +57,7 @@ fn with_option(InputError { code, field, says, sentence }: &InputError, names: &
         _ if *code == MistakeCode::Unknown && !field.starts_with("change.") => format!("this server does not know {field:?}"),
         Some((_, name)) => format!("{name}{says}"),
         // The command has made this list, so a position in it tells the user nothing.
-        None if names == OF_REQUEST && field.starts_with("change.") => says.strip_prefix(": ")?.to_owned(),
+        None if names == OF_REQUEST && *form == MistakeForm::Heading => says.trim_start_matches(": ").to_owned(),
         None if OPTIONS.split(' ').any(|option| option == field) => format!("--{}{says}", field.replace('_', "-")),
         None => format!("the attribute {}{says}", field.strip_prefix("attributes.")?),
     })
@@ -84,17 +83,17 @@ mod tests {
     fn a_name_that_looks_like_a_field_stays_as_the_user_wrote_it() {
         let errors = ["attributes.role has no place in the target \"attributes.db\"", "file \"subject_id a\" is named twice"];
         let expected = "--role has no place in the target \"attributes.db\"; file \"subject_id a\" is named twice";
-        let sent =
-            serde_json::json!([{ "code": "invalid", "field": "attributes.role", "says": " has no place in the target \"attributes.db\"" }]);
+        let sent = serde_json::json!([{ "code": "invalid", "field": "attributes.role", "form": "predicate", "says": " has no place in the target \"attributes.db\"" }]);
         assert_eq!(super::mistakes(&super::input_errors(&errors.map(str::to_owned), &sent), &[]), expected);
     }
 
     #[test]
     fn the_field_that_the_server_names_decides_the_option() {
-        for (sentence, says, expected) in
-            [("your role is wrong", " is wrong", "--role is wrong"), ("no such role", ": no such role", "no such role")]
-        {
-            let sent = serde_json::json!([{ "code": "invalid", "field": "attributes.role", "says": says }]);
+        for (sentence, form, says, expected) in [
+            ("your role is wrong", "predicate", " is wrong", "--role is wrong"),
+            ("no such role", "sentence", ": no such role", "no such role"),
+        ] {
+            let sent = serde_json::json!([{ "code": "invalid", "field": "attributes.role", "form": form, "says": says }]);
             assert_eq!(super::mistakes(&super::input_errors(&[sentence.to_owned()], &sent), &[]), expected);
         }
     }

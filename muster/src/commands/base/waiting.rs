@@ -222,8 +222,8 @@ fn show_merged(request: &RequestAnswer, watched: &Watched<'_>, screen: &Screen) 
 
 fn not_merged(request: &RequestAnswer, screen: &Screen) -> Failure {
     let why = describe::reason(request).map(|why| format!(": {why}")).unwrap_or_default();
-    let url = request.merge_request_url().filter(|url| !why.contains(url)).map(|url| format!(" ({url})")).unwrap_or_default();
-    let mut lines = vec![format!("the request is {}{why}{url}", request.status)];
+    let mut lines = vec![format!("the request is {}{why}", request.status)];
+    lines.extend(request.merge_request_url().map(|url| format!("Its {}: {url}", describe::forge(Some(url)).merge_request)));
     if let Some(job) = &request.details.failed_job {
         lines.push(format!("Failed job: {}", job.title()));
         lines.extend(job.lines.iter().map(|line| format!("  | {line}")));

@@ -156,7 +156,8 @@ fn newest_change_for_shell(file: &str, changes: &[Answer<HistoryEntry>]) -> Vec<
 fn for_programs(entry: &HistoryEntry) -> Vec<String> {
     let HistoryEntry { value, operation_id, at, by, reason, sequence, merge_sha, apply, .. } = entry.clone();
     let sequence = sequence.map(|number| number.to_string());
-    let cells = [Some(at), Some(value.key), value.old, value.new, by, reason, sequence, operation_id, merge_sha];
+    let [old, new] = [value.runs_before(), value.runs_after()].map(|text| text.map(str::to_owned));
+    let cells = [Some(at), Some(value.key), old, new, by, reason, sequence, operation_id, merge_sha];
     cells.into_iter().map(Option::unwrap_or_default).chain(apply.map(|apply| apply.status.to_string())).collect()
 }
 

@@ -3,7 +3,6 @@
 use api::batches::{BatchAnswer, Member};
 use api::requests::RequestAnswer;
 use clap::Args;
-use model::state::OperationStatus;
 use shared::read::values::LISTED_MAX;
 
 use crate::client::failure::Failure;
@@ -114,19 +113,18 @@ fn show_batch(one: &Answer<BatchAnswer>, screen: &Screen) {
     let members = one.members.as_deref().unwrap_or_default();
     if !members.is_empty() {
         screen.say("");
-        screen.table(&["ID", "STATUS", "REQUEST", ""], members.iter().map(|member| member_row(member, one, screen)));
+        screen.table(&["ID", "STATUS", "REQUEST", ""], members.iter().map(|member| member_row(member, screen)));
     }
 }
 
-fn member_row(one: &Member, batch: &BatchAnswer, screen: &Screen) -> Vec<String> {
+fn member_row(one: &Member, screen: &Screen) -> Vec<String> {
     let evidence = one.evidence.clone().unwrap_or_default();
     if !screen.is_terminal() {
         let subject = one.subject_id.clone();
         let target = one.target_key.clone();
         return vec![one.operation_id.clone(), one.status.to_string(), one.action.to_string(), subject, target, evidence];
     }
-    let repeats_batch = [batch.message.as_deref(), batch.merge_request_url()].contains(&Some(&evidence));
-    let note = if repeats_batch || one.status == OperationStatus::Withdrawn { String::new() } else { evidence };
+    let note = if one.has_own_evidence { evidence } else { String::new() };
     vec![
         screen.id(&one.operation_id).to_owned(),
         one.status.to_string(),

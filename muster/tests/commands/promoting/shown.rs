@@ -41,6 +41,8 @@ async fn a_first_override_shows_the_version_that_ran_and_waits_in_its_cell() {
     shop.expect("olga", &format!("set {SHARED} image.tag=v9 --anyway --wait"), 0, "").await;
     shop.expect("olga", &format!("show {request}"), 0, "image.tag v1 (inherited) → v2").await;
     assert_eq!(shop.titles("olga", "").await, ["v1 → v9", "v1 → v2"]);
+    assert_eq!(shop.titles("olga", "text=v1").await, ["v1 → v9", "v1 → v2"]);
+    shop.expect("olga", &format!("history {OWN}"), 0, "\timage.tag\tv1\tv2\tolga@x.org\t").await;
 
     shop.expect("olga", "rollback cart --env prod --yes --wait", 0, "").await;
     let history = shop.read_as("olga", &format!("values/history?path={OWN}&limit=1")).await;
@@ -53,13 +55,30 @@ async fn a_first_override_shows_the_version_that_ran_and_waits_in_its_cell() {
 }
 
 #[tokio::test]
+async fn a_denied_first_override_keeps_the_version_that_ran_at_its_time() {
+    let shop = Shop::declaring(&INHERITING).await;
+    let sent = shop.promote("ann", "cart --yes --json", 0, "").await.json();
+    let id = sent["services"][0]["admitted"]["proposal_id"].as_str().expect("a proposal");
+    let is_read = format!("place_mark WHERE operation_id = '{id}' AND head_sha IS NOT NULL");
+    muster_tests::deadline::until("the old value", async || (shop.journey.world.count(&is_read).await > 0).then_some(())).await;
+
+    shop.expect("bob", &format!("deny {id} --yes -m later"), 0, "").await;
+    shop.expect("olga", &format!("set {SHARED} image.tag=v9 --anyway --wait"), 0, "").await;
+
+    let denied = shop.read_as("ann", &format!("proposals/{id}")).await;
+    assert_eq!(json!([denied["status"], denied["summary"][0]["change"]]), json!(["DENIED", "v1 → v2"]), "{denied}");
+    assert_eq!(denied["values"][0]["old_inherited"], json!({ "path": SHARED, "value": "v1" }));
+}
+
+#[tokio::test]
 async fn no_list_shows_an_inherited_value_or_a_commit_of_a_forbidden_file() {
     let shop = Shop::declaring(&INHERITING).await;
     shop.push("base/cart", "image:\n  repository: a/cart\n  tag: v8\n").await;
     shop.expect("olga", "adopt -m read", 0, "").await;
     shop.expect("cy", &format!("set {OWN} image.tag=v2 --create --wait"), 0, "").await;
 
-    assert_eq!(shop.titles("olga", "").await, ["v8 → v2"]);
+    assert_eq!(shop.titles("olga", "text=v8").await, ["v8 → v2"]);
+    assert!(shop.titles("cy", "text=v8").await.is_empty());
     for path in ["requests", &format!("values/history?path={OWN}"), "values/commits?text=v8"] {
         let [of_cy, of_olga] = [shop.read_as("cy", path).await, shop.read_as("olga", path).await].map(|answer| answer.to_string());
         assert!(!of_cy.contains("v8") && of_olga.contains("v8"), "{of_cy} {of_olga}");

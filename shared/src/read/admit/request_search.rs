@@ -52,6 +52,12 @@ impl Scan {
         Ok(Self { rows, scanned_to })
     }
 
+    /// Leaves the requests that are older than this one to the next page.
+    pub fn end_at(&mut self, last: &OperationId) {
+        self.rows.retain(|row| row.operation_id.as_str() >= last.as_str());
+        self.scanned_to = Some(last.to_string());
+    }
+
     pub async fn page(self, store: &Store, limit: u32) -> Result<Listed<RequestView>, StoreError> {
         let wanted = self.rows.into_iter().map(|one| one.operation_id);
         let Listed { items: ids, next_cursor } = Listed::of_scan(wanted, limit, self.scanned_to, ToString::to_string);

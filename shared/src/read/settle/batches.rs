@@ -7,7 +7,7 @@ use model::codes;
 use model::columns::by_code;
 use model::ids::{BatchId, OperationId, PartitionKey, SubjectId, TargetKey};
 use model::rules::rights::About;
-use model::state::{Action, BatchStatus, FailCause, MemberOutcome, OperationStatus, Trigger};
+use model::state::{ALREADY_APPLIED, Action, BatchStatus, FailCause, MemberOutcome, OperationStatus, Trigger};
 use serde::Deserialize;
 
 use crate::error::StoreError;
@@ -41,6 +41,8 @@ pub struct MemberView {
     /// State of the request now; it may be in a later batch.
     #[serde(deserialize_with = "by_code")]
     pub status: OperationStatus,
+    /// That of its present state.
+    pub code: Option<String>,
     #[serde(deserialize_with = "by_code")]
     pub action: Action,
     pub subject_id: SubjectId,
@@ -49,6 +51,15 @@ pub struct MemberView {
 }
 
 impl MemberView {
+    pub fn has_own_evidence(&self, batch: &BatchAnswer) -> bool {
+        match (self.outcome, batch.fail_cause.as_ref().and_then(|cause| cause.known())) {
+            (None | Some(MemberOutcome::Withdrawn), _) => false,
+            (Some(MemberOutcome::Merged), _) => self.code.as_deref() == Some(ALREADY_APPLIED),
+            (Some(MemberOutcome::Expelled), _) | (Some(_), None) => true,
+            (Some(_), Some(cause)) => cause == FailCause::Content && batch.member_count > 1,
+        }
+    }
+
     pub fn about<'r>(&'r self, batch: &'r BatchAnswer) -> About<'r> {
         About::sent(&batch.partition, &self.target_key, &self.subject_id, &self.requested_by)
     }
@@ -100,7 +111,8 @@ const LIST_OF_PARTITION: &str = select_batches!(
 
 const LIST_MEMBERS: &str = "/* batches.list_members */ \
     SELECT JSON_OBJECT('operation_id', m.operation_id, 'position', m.position, 'outcome', m.outcome, 'evidence', m.evidence, \
-        'status', o.status, 'action', o.action, 'subject_id', o.subject_id, 'target_key', o.target_key, 'requested_by', o.requested_by) \
+        'status', o.status, 'code', o.code, 'action', o.action, 'subject_id', o.subject_id, 'target_key', o.target_key, \
+        'requested_by', o.requested_by) \
     FROM merge_batch_member m JOIN operation o ON o.operation_id = m.operation_id \
     WHERE m.batch_id = ? ORDER BY m.position, m.operation_id";
 
@@ -153,6 +165,7 @@ impl From<MemberView> for Member {
             position: view.position,
             outcome: view.outcome.map(Named::Known),
             evidence: view.evidence,
+            has_own_evidence: false,
             status: view.status.into(),
             action: view.action.into(),
             subject_id: view.subject_id.to_string(),

@@ -99,12 +99,28 @@ impl AskedValue {
     }
 }
 
+#[derive(Debug, Default)]
+pub struct AllValues {
+    /// By the id of the request or the proposal. A change without any known value has no entry.
+    pub found: BTreeMap<String, Asked>,
+    /// The oldest large contents, if there are too many for one read.
+    pub unread: Vec<String>,
+}
+
 /// The first values of each of these changes, by the id of its request or proposal. A change without any known value has no entry.
 pub async fn of_requests(store: &Store, ids: &BTreeSet<&str>) -> Result<BTreeMap<String, Asked>, StoreError> {
-    let mut found = BTreeMap::<String, Asked>::new();
+    let mut found = all_values(store, ids).await?.found;
+    found.values_mut().for_each(|asked| asked.values.truncate(LISTED_MAX));
+    Ok(found)
+}
+
+pub async fn all_values(store: &Store, ids: &BTreeSet<&str>) -> Result<AllValues, StoreError> {
     if ids.is_empty() {
-        return Ok(found);
+        return Ok(AllValues::default());
     }
+
+    let mut found = BTreeMap::<String, Asked>::new();
+    let mut unread = Vec::new();
     let rows: Vec<RenderedRow> = store.rows(READ_RENDERED, (json!(ids).to_string(),)).await?;
     for row in rows {
         let patterns = row.patterns.as_ref().unwrap_or(Patterns::NONE);
@@ -127,11 +143,12 @@ pub async fn of_requests(store: &Store, ids: &BTreeSet<&str>) -> Result<BTreeMap
             asked.values.push(value);
             asked.partition_key = mark.partition_key.to_string();
         }
-        found.extend(ended::of_contents(store, &without_all_marks(&others, &marks)).await?);
+        let ended = ended::of_contents(store, &without_all_marks(&others, &marks)).await?;
+        found.extend(ended.found);
+        unread = ended.unread;
     }
     found.retain(|_, asked| asked.values.iter().any(|value| value.trusted.new.is_some()));
-    found.values_mut().for_each(|asked| asked.values.truncate(LISTED_MAX));
-    Ok(found)
+    Ok(AllValues { found, unread })
 }
 
 fn without_all_marks<'i>(ids: &[&'i str], marks: &[Mark]) -> Vec<&'i str> {

@@ -14,7 +14,7 @@ use model::state::Action;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::{Asked, AskedValue, LISTED_MAX};
+use super::{AllValues, Asked, AskedValue};
 use crate::error::StoreError;
 use crate::read::secrets::AllPatterns;
 use crate::read::view::{from_json, from_optional_json};
@@ -24,7 +24,7 @@ use crate::store::Store;
 /// A search reads the contents of thousands of requests. So one statement reads only the small ones, or a few of the others.
 const SMALL_BYTES_MAX: u32 = 16 * 1024;
 const LARGE_CONTENTS_CHUNK: usize = 16;
-/// Enough for a page of a list. A search gets the newest ones.
+/// Enough for a page of a list. A search continues with the older ones on its next page.
 const LARGE_CONTENTS_MAX: usize = 100;
 
 /// Only edits have values, so a large content with only whole files is never read.
@@ -129,7 +129,7 @@ impl Row {
         };
 
         Ok(kept.map(|PurgedChange { keys, is_rollback }| Asked {
-            values: keys.iter().take(LISTED_MAX).map(|key| key.shown(patterns)).collect(),
+            values: keys.iter().map(|key| key.shown(patterns)).collect(),
             is_hold: is_rollback,
             partition_key: self.partition_key.clone(),
             ..Asked::default()
@@ -137,13 +137,12 @@ impl Row {
     }
 }
 
-/// By the id of the request or the proposal.
-pub(super) async fn of_contents(store: &Store, ids: &[&str]) -> Result<BTreeMap<String, Asked>, StoreError> {
-    let mut found = BTreeMap::new();
+pub(super) async fn of_contents(store: &Store, ids: &[&str]) -> Result<AllValues, StoreError> {
     if ids.is_empty() {
-        return Ok(found);
+        return Ok(AllValues::default());
     }
 
+    let mut found = BTreeMap::new();
     let rows: Vec<Row> = store.rows(READ_CONTENTS, (SMALL_BYTES_MAX, SMALL_BYTES_MAX, json!(ids).to_string())).await?;
     let patterns = AllPatterns::for_rows(store, &rows).await?;
     let mut large = Vec::new();
@@ -156,13 +155,13 @@ pub(super) async fn of_contents(store: &Store, ids: &[&str]) -> Result<BTreeMap<
     }
 
     large.sort_unstable_by(|a, b| b.cmp(a));
-    large.truncate(LARGE_CONTENTS_MAX);
+    let unread = large.split_off(large.len().min(LARGE_CONTENTS_MAX));
     for few in large.chunks(LARGE_CONTENTS_CHUNK) {
         for row in store.rows::<Row>(READ_CONTENTS, (u32::MAX, u32::MAX, json!(few).to_string())).await? {
             found.extend(row.asked(&patterns)?.map(|asked| (row.operation_id, asked)));
         }
     }
-    Ok(found)
+    Ok(AllValues { found, unread })
 }
 
 /// The ids of the rollbacks among these requests, whose contents are purged.

@@ -57,6 +57,12 @@ impl ChangedValue {
         self.new_inherited.as_ref().map(|inherited| inherited.value.as_str()).or(self.new.as_deref())
     }
 
+    /// Whether a search for this folded text finds it.
+    pub fn has_text(&self, text: &str) -> bool {
+        let parts = [Some(self.path.as_str()), Some(self.key.as_str()), self.runs_before(), self.runs_after()];
+        parts.into_iter().flatten().any(|part| edits::folded(part).contains(text))
+    }
+
     /// `v41 → v42`, or `v41 (inherited) → v42`
     pub fn arrow(&self) -> String {
         let marked = |inherited: &InheritedValue| format!("{} (inherited)", inherited.value);

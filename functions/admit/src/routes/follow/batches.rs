@@ -63,7 +63,8 @@ async fn with_summaries(
         let asked = found.remove(member.operation_id.as_str()).unwrap_or_default();
         let values = redact::values(sight, member.about(batch), member.target_key.as_str(), &asked);
         let is_rollback = !values.is_empty() && rollbacks.contains(member.operation_id.as_str());
-        shown.push(Member { summary: summary(&values), is_rollback, ..Member::from(member) });
+        let has_own_evidence = member.has_own_evidence(batch);
+        shown.push(Member { summary: summary(&values), is_rollback, has_own_evidence, ..Member::from(member) });
     }
     Ok(shown)
 }

@@ -7,11 +7,13 @@ use model::ids::{IdPart, OperationId, SubjectId, TargetKey};
 use model::state::{Action, OperationStatus};
 use shared::read::admit::request_search::{Scan, Scanned};
 use shared::read::admit::requests::{self as read, RequestFilter, RequestView};
+use shared::read::values::{AllValues, Asked};
 use shared::read::view::Page;
 use shared::{Store, StoreError};
 
 use crate::caller::redact;
 use crate::caller::sight::{About, Role, Sight};
+use crate::routes::values::asked::searched_values;
 use crate::web::query::Query;
 
 const KNOWN: [&str; 11] = ["id", "view", "search", "text", "subject", "target", "status", "adopted", "break_glass", "cursor", "limit"];
@@ -68,7 +70,7 @@ impl ListQuery {
             let mut scan = Scan::after(store, self.page.after.as_ref()).await?;
             scan.rows.retain(|one| self.wants_scanned(sight, one));
             if let Some(text) = &self.text {
-                scan.rows = with_text(store, sight, &scan.rows, text, self.page.limit as usize).await?;
+                keep_with_text(store, sight, &mut scan, text, self.page.limit as usize).await?;
             }
             return scan.page(store, self.page.limit).await;
         }
@@ -108,28 +110,31 @@ impl ListQuery {
     }
 }
 
-/// The requests that contain the text, until there are more than `limit`. A value that the caller may not read finds nothing.
-async fn with_text(store: &Store, sight: &Sight<'_>, rows: &[Scanned], text: &str, limit: usize) -> Result<Vec<Scanned>, StoreError> {
-    let has_text = |name: &str| edits::folded(name).contains(text);
-    let mut found = Vec::new();
+/// Keeps the requests that contain the text, until there are more than `limit`. The scan ends before a request whose values are not read.
+async fn keep_with_text(store: &Store, sight: &Sight<'_>, scan: &mut Scan, text: &str, limit: usize) -> Result<(), StoreError> {
+    let rows = std::mem::take(&mut scan.rows);
     for part in rows.chunks(VALUES_AT_ONCE) {
         let changes = part.iter().filter(|one| one.action == Action::Change).map(|one| one.operation_id.as_str()).collect();
-        let values = pipeline::service_layouts::asked_values(store, &changes).await?;
-        for one in part {
-            let asked = values.get(one.operation_id.as_str());
-            let readable = asked.map(|asked| redact::values(sight, one.about(), one.target_key.as_str(), asked));
-            let mut names = vec![one.subject_id.as_str(), one.target_key.as_str(), one.requester.as_deref().unwrap_or(&one.requested_by)];
-            for value in readable.iter().flatten() {
-                names.extend([value.path.as_str(), value.key.as_str()]);
-                names.extend(value.old.iter().chain(&value.new).map(String::as_str));
-            }
-            if names.into_iter().any(has_text) {
-                found.push(one.clone());
-            }
+        let AllValues { found, unread } = searched_values(store, sight, &changes).await?;
+        let is_found = |one: &&Scanned| has_text(sight, one, found.get(one.operation_id.as_str()), text);
+        scan.rows.extend(part.iter().filter(is_found).cloned());
+
+        if let Some(newest) = unread.iter().max()
+            && let Some(last) = part.iter().rfind(|one| one.operation_id.as_str() > newest.as_str())
+        {
+            scan.end_at(&last.operation_id);
+            break;
         }
-        if found.len() > limit {
+        if scan.rows.len() > limit {
             break;
         }
     }
-    Ok(found)
+    Ok(())
+}
+
+/// A value that the caller may not read finds nothing.
+fn has_text(sight: &Sight<'_>, one: &Scanned, asked: Option<&Asked>, text: &str) -> bool {
+    let readable = asked.map(|asked| redact::values(sight, one.about(), one.target_key.as_str(), asked)).unwrap_or_default();
+    let names = [one.subject_id.as_str(), one.target_key.as_str(), one.requester.as_deref().unwrap_or(&one.requested_by)];
+    names.iter().any(|name| edits::folded(name).contains(text)) || readable.iter().any(|value| value.has_text(text))
 }

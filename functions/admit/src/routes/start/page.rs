@@ -28,7 +28,7 @@ macro_rules! modules {
 /// Name and text of each module. Other modules import it as `muster/NAME.js`.
 const MODULES: &[(&str, &str)] = &modules!(
     accesses address api apply ask ask_form attention behind changes charts commits demo deploys elements forms hand_edits header inbox
-    lanes lengths main my_requests notices offers orders past_accesses past_deploys persons problems promote promotions proposals queue reasons requests reviews
+    lanes lengths main my_requests notices offers one_time orders past_accesses past_deploys persons problems promote promotions proposals queue reasons requests reviews
     rollback rules search session sign_in tabs targets titles unfinished values withdraw words
 );
 

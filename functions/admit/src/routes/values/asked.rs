@@ -6,7 +6,7 @@ use model::ids::OperationId;
 use pipeline::inherited_values::gaps_of;
 use shared::StoreError;
 use shared::read::claim::changes::changes;
-use shared::read::values::{Asked, purged_rollbacks};
+use shared::read::values::{AllValues, Asked, all_values, purged_rollbacks};
 use shared::store::Store;
 
 use super::gaps::inherited_values;
@@ -18,6 +18,14 @@ pub(crate) async fn asked_values(store: &Store, sight: &Sight<'_>, ids: &BTreeSe
     let inherited = inherited_values(store, sight, &gaps_of(&found)).await?;
     inherited.fill_all(&mut found);
     Ok(found)
+}
+
+/// For a search: also the values that a list leaves out.
+pub(crate) async fn searched_values(store: &Store, sight: &Sight<'_>, ids: &BTreeSet<&str>) -> Result<AllValues, StoreError> {
+    let mut all = all_values(store, ids).await?;
+    let inherited = inherited_values(store, sight, &gaps_of(&all.found)).await?;
+    inherited.fill_all(&mut all.found);
+    Ok(all)
 }
 
 /// A content can be large, so this reads only those of the holds that change a value.

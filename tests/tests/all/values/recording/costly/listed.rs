@@ -66,7 +66,47 @@ async fn a_search_reaches_a_commit_behind_thousands_of_later_keys() {
     let cursor = first["next_cursor"].as_str().expect("older commits");
     let second = read(&journey, "/values/commits", &format!("text=dora&cursor={cursor}")).await;
     assert_eq!(json!([second["commits"][0]["commit"], second["next_cursor"]]), json!([commit, null]));
-    assert_eq!(read(&journey, "/values/commits", &format!("text=bot&cursor={cursor}")).await["commits"][0]["value_count"], 1);
+
+    assert_eq!(read(&journey, "/values/commits", "text=bot").await["commits"][0]["value_count"], 5_001);
+    assert_eq!(read(&journey, "/values/commits", &format!("text=bot&cursor={cursor}")).await["commits"], json!([]));
+}
+
+#[tokio::test]
+async fn a_commit_that_arrives_between_two_pages_repeats_no_other() {
+    let journey = Journey::new().await;
+    follow_all(&journey.relay).await;
+    let found = async |tag: &str| {
+        let commit = by_hand(&journey, "main", &format!("imageTag: {tag}\n")).await;
+        follow_all(&journey.relay).await;
+        commit
+    };
+    let commits = [found("v1").await, found("v2").await];
+
+    let first = read(&journey, "/values/commits", "limit=1").await;
+    found("v3").await;
+    let second = read(&journey, "/values/commits", &format!("limit=1&cursor={}", first["next_cursor"].as_str().expect("a cursor"))).await;
+
+    assert_eq!(json!([second["commits"][0]["commit"], first["commits"][0]["commit"]]), json!(commits));
+}
+
+#[tokio::test]
+async fn a_search_continues_behind_a_hundred_large_changes_and_reads_each_key() {
+    let journey = shop().await;
+    let large = |last: &str| {
+        let edit = |key: &str, value: &str| json!({ "path": SHOP, "at": [key], "set": value, "create": true });
+        let others = (0..20).map(|number| edit(&format!("key{number}"), &"long ".repeat(180)));
+        change(&others.chain([edit("tag", last)]).collect())
+    };
+    let oldest = sent(&journey, large("v41")).await;
+    for number in 0..100 {
+        sent(&journey, large(&format!("w{number}"))).await;
+    }
+    journey.world.sql("DELETE FROM place_mark", ()).await;
+
+    let first = read(&journey, "/requests", "text=v41").await;
+    assert_eq!(first["requests"], json!([]));
+    let second = read(&journey, "/requests", &format!("text=v41&cursor={}", first["next_cursor"].as_str().expect("a cursor"))).await;
+    assert_eq!(json!([second["requests"][0]["operation_id"], second["next_cursor"]]), json!([oldest, null]));
 }
 
 #[tokio::test]
