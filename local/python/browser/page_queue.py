@@ -33,8 +33,13 @@ def sees_that_only_the_bad_change_of_the_burst_fails(page: Page) -> None:
     expect(page.locator(".queue > *").first).to_have_attribute("aria-label", "Needs attention")
     [batch] = [one for one in api(page, "batches?partition=apps&status=FAILED")["batches"] if one["member_count"] > 1][-1:]
     page.evaluate(f"location.hash = '#/batch/{batch['batch_id']}'")
-    expect(page.get_by_role("listitem").filter(has_text="now merged").first).to_contain_text("sent back to the queue")
+    cleared = page.get_by_role("listitem").filter(has_text="now merged").first
+    expect(cleared).to_contain_text(re.compile("maybe because of another request.*sent back to the queue"))
     look(page, "failed batch")
+    [merged, *_] = api(page, "batches?partition=apps&status=SUCCEEDED")["batches"]
+    page.evaluate(f"location.hash = '#/batch/{merged['batch_id']}'")
+    expect(page.get_by_role("heading", level=1)).to_contain_text("merged")
+    expect(page.get_by_role("region", name="Requests")).not_to_contain_text("http")
     open_view(page, "Deploys")
     expect(attention).to_contain_text("checkout · staging")
     expect(page.locator("tbody tr").first).to_have_text(re.compile(r"^checkout3\.1\.0.*→ 3\.2\.0-broken failed.*3\.1\.0"))
@@ -54,6 +59,7 @@ def reads_who_must_act(page: Page) -> None:
     review = {"running": {**running, "note": "it is merged when rita approves"}}
     cases: list[tuple[dict[str, Any], dict[str, Any], str]] = [
         ({}, {}, "3 requests → merge request !9.*and 1 more.*pipeline is running.*ci/lint.*ends in about 40 s"),
+        ({"active_batch": {**batch, "age_s": 120}}, {}, "pipeline is running(?!.*ends in).*usually takes"),
         ({"frozen": {"until_local": "Mon 08:00"}}, {}, "The freeze ends by itself on Mon 08:00. Only an operator"),
         ({"active_batch": {**batch, "step": "waits_for_approval"}}, review, "A reviewer must act.*when rita approves(?!.*ends in)"),
         ({"active_batch": {**batch, "status": "BLOCKED"}}, {}, "An operator must check batch 9"),

@@ -98,6 +98,9 @@ class DeployStory(Story):
         read_until(page, notice(page).filter(has_text="Rejected: pay."))
         expect(notice(page)).to_have_class("notice bad")
         look(page, "rejected promotion")
+        notice(page).get_by_role("link").click()
+        expect(page.locator("main .notice")).to_contain_text("A hold has stopped it.")
+        look(page, "request that a hold has rejected")
 
     def an_owner_decides_once_for_a_promotion_of_two_services(self) -> None:
         page = self.open("ann", "deploys")
