@@ -2594,6 +2594,13 @@
   replacement: "false"
   killers: [values::costly::urgent::a_hold_does_not_wait_for_a_running_batch_whose_members_wait_again_without_blame]
 
+- id: R-order-hold-taken
+  what: "a hold in a batch stops the batches of the other partitions"
+  file: pipeline/src/relay/before_round.rs
+  text: "has_own(Stage::InBatch)"
+  replacement: "false"
+  killers: [values::costly::urgent::a_hold_that_a_round_has_already_taken_stops_the_batch_of_another_partition]
+
 - id: R-order-freeze-reason
   what: "a hold needs a reason to pass a freeze"
   file: shared/src/transactions/admit/marks.rs
@@ -5834,8 +5841,8 @@
 - id: R-lost-trailers-of-first-commit
   what: "the trailers of a lost batch come from the first commit of its merge request"
   file: pipeline/src/branch/lost_commits/own_commit.rs
-  text: "Restrictions::of_message(&first.message)"
-  replacement: "Restrictions::default()"
+  text: "&first.message, token, seal_key"
+  replacement: "&first.id, token, seal_key"
   killers: [operate::costly::restores::values::the_trailers_of_a_person_do_not_count]
 
 - id: R-lost-expiry-only-shortens
@@ -5843,11 +5850,25 @@
   file: pipeline/src/branch/accesses/pass/lost.rs
   text: "end < expiry.until"
   replacement: "end < expiry.until && false"
-  killers: [operate::costly::restores::accesses::a_trailer_makes_no_access_longer_and_brings_back_no_role_that_a_person_has_taken]
+  killers: [operate::costly::restores::accesses::a_trailer_extends_no_access_and_returns_no_role_that_a_person_has_taken]
+
+- id: S-seal-key
+  what: "a seal counts only with the key of this installation"
+  statement: installation.read_seal_key
+  text: "id = 1"
+  replacement: "FALSE"
+  killers: [operate::costly::restores::accesses::doctor_and_resume_name_a_grant_whose_seal_is_wrong]
+
+- id: S-lost-revoke-is-no-absence
+  what: "an entry must not return after a lost revoke"
+  statement: end_absent.insert_operations
+  text: "'adopted'"
+  replacement: "'absent'"
+  killers: [operate::costly::restores::accesses::an_entry_returns_after_a_lost_revoke_only_if_a_person_adds_it]
 
 - id: R-resume-after-lost-commits
   what: "resume waits until the lost commits are recorded"
   file: functions/ops/src/operate/pause.rs
-  text: "&& lost_batches::has_paused(own)"
-  replacement: "&& lost_batches::has_paused(own) && false"
+  text: "lost_batches::has_paused(own)"
+  replacement: "lost_batches::has_paused(own) && false"
   killers: [operate::costly::restores::values::resume_is_refused_until_the_lost_commits_are_recorded]

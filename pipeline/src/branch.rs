@@ -13,6 +13,7 @@ mod left;
 mod line;
 pub mod lost_batches;
 mod lost_commits;
+pub mod lost_gaps;
 mod members;
 mod moved;
 pub mod moves;

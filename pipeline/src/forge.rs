@@ -7,6 +7,7 @@ mod error;
 mod facts;
 mod files;
 mod merging;
+pub mod seal;
 pub mod timely;
 pub mod trailer;
 mod wrapping;
@@ -21,8 +22,8 @@ pub use error::{ForgeError, Symptom};
 pub use facts::{Approvals, Hold, JobFailure, Mergeability, MrFacts, MrState, OBJECTION, PipelineState, Rerun};
 pub use files::{Depth, EDITED_BYTES_MAX, ExistingFile, FileAction, FileContent, FileDifference, FolderEntry, PathQuery};
 pub use merging::{
-    ArmAnswer, Carried, Comment, CommitAnswer, CommitPlan, Containment, MergeAnswer, MergeRequestPlan, MergeRequestRef, OpenMergeRequest,
-    Update,
+    ArmAnswer, Carried, Comment, CommitAnswer, CommitPlan, Containment, MergeAnswer, MergeRequestPlan, MergeRequestRef, MergedBranch,
+    OpenMergeRequest, Update,
 };
 pub use model::decide::settle::job_output::JobOutput;
 pub use model::decide::settle::settlement::Target as TargetHealth;
@@ -245,6 +246,9 @@ pub trait Forge: Send + Sync {
 
     /// Whether the account of our token has opened the merge request. Unlike the author of a commit, nobody else can claim that.
     async fn has_opened(&self, project: &ProjectRef, iid: u64) -> ForgeResult<bool>;
+
+    /// What was merged into the target branch since this time, and perhaps before. It reads [`LISTED_COMMITS_MAX`] merge requests at most.
+    async fn merged_since(&self, project: &ProjectRef, since: Moment) -> ForgeResult<Vec<MergedBranch>>;
 
     /// A text that changes when a person reviews, changes or ends the merge request; one call. `None`: only a full look can tell.
     async fn activity(&self, project: &ProjectRef, iid: u64) -> ForgeResult<Option<String>>;

@@ -1,12 +1,13 @@
 //! Questions to Git that are the same on every forge: is a batch on the target branch, and has a commit our content?
 
+mod listed;
+
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::moment::Moment;
 use pipeline::forge::LISTED_COMMITS_MAX;
-use serde::Deserialize;
 use sha1::Digest as _;
 
+pub(super) use self::listed::{CommitText, ListedCommit, Object};
 pub(super) use super::Commit;
 use super::trailer::carries;
 use super::{
@@ -148,41 +149,6 @@ fn not_contained_in<'c>(tip: &str, commits: &'c [Commit]) -> Vec<&'c Commit> {
         }
     }
     left
-}
-
-/// A commit, as Gitea and GitHub list it. Gitea writes an empty list as null.
-#[derive(Deserialize)]
-pub(super) struct ListedCommit {
-    pub sha: String,
-    pub commit: CommitText,
-    pub parents: Option<Vec<Object>>,
-}
-
-#[derive(Deserialize)]
-pub(super) struct CommitText {
-    author: Option<Author>,
-    committer: Option<Author>,
-    message: String,
-}
-
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct Author {
-    name: String,
-    date: Option<String>,
-}
-
-#[derive(Deserialize)]
-pub(super) struct Object {
-    pub sha: String,
-}
-
-impl From<ListedCommit> for Commit {
-    fn from(ListedCommit { sha, commit, parents }: ListedCommit) -> Self {
-        let parents = parents.into_iter().flatten().map(|parent| parent.sha).collect();
-        let committed_at = commit.committer.and_then(|committer| Moment::parse(&committer.date?).ok());
-        Self { id: sha, message: commit.message, author: commit.author.unwrap_or_default().name, parents, committed_at }
-    }
 }
 
 fn is_ours(commit: &Commit, carried: &Carried) -> bool {

@@ -12,6 +12,7 @@ mod facts;
 mod history;
 mod labels_and_reviewers;
 mod merge;
+mod merged;
 mod output;
 mod pack;
 mod preflight;
@@ -38,8 +39,8 @@ use super::remembered::{Remembered, may_be_of_other_repository};
 use super::{
     ArmAnswer, BadForgeOptions, BranchCheck, Carried, CiSigns, Comment, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile,
     Features, FileContent, FileDifference, FolderEntry, Forge, ForgeCondition, ForgeError, ForgeOptions, ForgeResult, ForgeWords,
-    JobFailure, JobOutput, MergeAnswer, MergeRequestPlan, MergeRequestRef, MrFacts, OpenMergeRequest, PathQuery, PipelineState, Preflight,
-    ProjectRef, Rerun, SpareCalls, TargetHealth, TokenTerm, Update, differences,
+    JobFailure, JobOutput, MergeAnswer, MergeRequestPlan, MergeRequestRef, MergedBranch, MrFacts, OpenMergeRequest, PathQuery,
+    PipelineState, Preflight, ProjectRef, Rerun, SpareCalls, TargetHealth, TokenTerm, Update, differences,
 };
 
 const API: Api = Api {
@@ -213,6 +214,10 @@ impl Forge for Gitea {
 
     async fn has_opened(&self, project: &ProjectRef, iid: u64) -> ForgeResult<bool> {
         self.repository(project).await?.has_opened(iid).await
+    }
+
+    async fn merged_since(&self, project: &ProjectRef, since: model::moment::Moment) -> ForgeResult<Vec<MergedBranch>> {
+        self.repository(project).await?.merged_since(since).await
     }
 
     async fn approvers(&self, project: &ProjectRef, iid: u64) -> ForgeResult<Vec<String>> {

@@ -14,6 +14,7 @@ mod history;
 mod jobs;
 mod limits;
 mod merge;
+mod merged;
 mod output;
 mod preflight;
 mod pulls;
@@ -36,8 +37,8 @@ use super::remembered::{Remembered, may_be_of_other_repository};
 use super::{
     ArmAnswer, BadForgeOptions, BranchCheck, Carried, CiSigns, Comment, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile,
     Features, FileContent, FileDifference, FolderEntry, Forge, ForgeCondition, ForgeError, ForgeOptions, ForgeResult, ForgeWords,
-    JobFailure, JobOutput, MergeAnswer, MergeRequestPlan, MergeRequestRef, MrFacts, OpenMergeRequest, PathQuery, PipelineState, Preflight,
-    ProjectRef, Rerun, SpareCalls, TargetHealth, TokenTerm, Update, differences,
+    JobFailure, JobOutput, MergeAnswer, MergeRequestPlan, MergeRequestRef, MergedBranch, MrFacts, OpenMergeRequest, PathQuery,
+    PipelineState, Preflight, ProjectRef, Rerun, SpareCalls, TargetHealth, TokenTerm, Update, differences,
 };
 use async_trait::async_trait;
 use pipeline::forge::LISTED_COMMITS_MAX;
@@ -213,6 +214,10 @@ impl Forge for GitHub {
 
     async fn has_opened(&self, project: &ProjectRef, iid: u64) -> ForgeResult<bool> {
         Ok(self.repository(project).await?.pull(iid).await?.viewer_did_author)
+    }
+
+    async fn merged_since(&self, project: &ProjectRef, since: model::moment::Moment) -> ForgeResult<Vec<MergedBranch>> {
+        self.repository(project).await?.merged_since(since).await
     }
 
     async fn approvers(&self, project: &ProjectRef, iid: u64) -> ForgeResult<Vec<String>> {

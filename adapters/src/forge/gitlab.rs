@@ -44,8 +44,8 @@ use super::kept::Kept;
 use super::{
     ArmAnswer, BranchCheck, Carried, CiSigns, Comment, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features, FileContent,
     FileDifference, FolderEntry, Forge, ForgeCondition, ForgeError, ForgeWords, JobFailure, JobOutput, MergeAnswer, MergeRequestPlan,
-    MergeRequestRef, MrFacts, OpenMergeRequest, PathQuery, Preflight, ProjectRef, Rerun, SpareCalls, TargetHealth, TokenTerm, Update,
-    differences,
+    MergeRequestRef, MergedBranch, MrFacts, OpenMergeRequest, PathQuery, Preflight, ProjectRef, Rerun, SpareCalls, TargetHealth, TokenTerm,
+    Update, differences,
 };
 pub use super::{BadForgeOptions as BadGitLabOptions, CallProbe, ForgeOptions as GitLabOptions, Moment};
 use client::Client;
@@ -181,6 +181,10 @@ impl Forge for GitLab {
 
     async fn has_opened(&self, project: &ProjectRef, iid: u64) -> Result<bool, ForgeError> {
         self.repository(project).has_opened(iid).await
+    }
+
+    async fn merged_since(&self, project: &ProjectRef, since: model::moment::Moment) -> Result<Vec<MergedBranch>, ForgeError> {
+        self.repository(project).merged_since(since).await
     }
 
     async fn approvers(&self, project: &ProjectRef, iid: u64) -> Result<Vec<String>, ForgeError> {

@@ -104,10 +104,20 @@ impl Recorder<'_> {
 
     /// As [`Self::end`], for entries that Muster itself has removed. Nobody needs to confirm that.
     pub(crate) async fn end_revoked<'f>(&self, absent: &[&'f Finding]) -> Result<Vec<&'f Finding>, StoreError> {
-        self.end_as(absent, |finding| Some(Absent { by_hand: None, ..ending(finding)? })).await
+        let revoked = |finding: &Finding| {
+            // After an expiry, a person may join again by hand.
+            let end = finding.recorded.as_ref()?.row.expires_at;
+            let is_revoked = end.is_none() || end > self.landed_at;
+            Some(Absent { by_hand: None, is_revoked, ..ending(finding)? })
+        };
+        self.end_as(absent, revoked).await
     }
 
-    async fn end_as<'f>(&self, absent: &[&'f Finding], ending: fn(&Finding) -> Option<Absent>) -> Result<Vec<&'f Finding>, StoreError> {
+    async fn end_as<'f>(
+        &self,
+        absent: &[&'f Finding],
+        ending: impl Fn(&Finding) -> Option<Absent>,
+    ) -> Result<Vec<&'f Finding>, StoreError> {
         if absent.is_empty() || self.command.dry_run {
             return Ok(absent.to_vec());
         }
@@ -173,5 +183,5 @@ fn ending(finding: &Finding) -> Option<Absent> {
     // A commit gets an author only if it has made this edit.
     let is_by_hand = !row.is_implied || finding.by.as_ref().is_some_and(|by| by.author.is_some());
     let by_hand = is_by_hand.then(|| HandEdit { kind, by: finding.by.clone(), carried_from: None, unreviewed_since: None });
-    Some(Absent { subject, target, granted_by, operation: OperationId::new(), by_hand })
+    Some(Absent { subject, target, granted_by, operation: OperationId::new(), by_hand, is_revoked: false })
 }

@@ -8,6 +8,7 @@ mod touched;
 
 use model::moment::Moment;
 use shared::read::access::comparisons;
+use shared::read::access::recorded::Key;
 use shared::read::partitions::Partition;
 use shared::read::targets;
 use shared::transactions::access::by_hand::Committed;
@@ -29,23 +30,24 @@ pub(super) async fn record(relay: &Relay, moved: &Moved<'_>, partitions: &[Parti
     Ok(())
 }
 
-/// Records what one commit has done, after a restore. `moved` has only that commit.
+/// Records what one commit has done, after a restore. `moved` has only that commit. Returns the accesses that an open request has kept from it.
 pub(super) async fn record_lost(
     relay: &Relay,
     moved: &Moved<'_>,
     partitions: &[Partition],
     files: &[ChangedFile],
     lost: &LostCommit<'_>,
-) -> Result<(), EffectError> {
+) -> Result<Vec<Key>, EffectError> {
+    let mut postponed = Vec::new();
     for partition in partitions {
         let mut touched = Touched::by_files(relay, moved, partition, partitions, files).await?;
         // A grant that only sets an expiry changes no file.
         for expiry in lost.own.iter().filter(|own| own.partition == partition.key).flat_map(|own| &own.restrictions.expiries) {
             touched.add((expiry.target.clone(), Some(expiry.subject.clone())), Committed { commit: moved.head.to_owned(), author: None });
         }
-        Box::pin(Pass::run_for_lost(relay, moved, partition, &touched, lost)).await?;
+        postponed.extend(Box::pin(Pass::run_for_lost(relay, moved, partition, &touched, lost)).await?);
     }
-    Ok(())
+    Ok(postponed)
 }
 
 /// The changed files are unknown, so each target becomes due. What a branch has at its first read is no edit, and `adopt` records it.

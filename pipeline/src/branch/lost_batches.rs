@@ -2,9 +2,12 @@
 //!
 //! Each partition of the branch is paused once for them, until an operator resumes it.
 
+use std::collections::BTreeMap;
+
 use api::LOST_BATCHES_REASON;
 use api::PauseCause;
-use model::ids::{ClaimToken, PartitionKey, Principal};
+use model::ids::{ClaimToken, PartitionKey, Principal, parse_branch};
+use model::moment::Moment;
 use sha2::{Digest, Sha256};
 use shared::StoreError;
 use shared::read::installation::token_suffix;
@@ -22,6 +25,12 @@ use crate::relay::{EffectError, Relay};
 
 /// Code of a batch that was claimed before the pause.
 pub(super) const LOST_BATCHES: &str = "lost_batches";
+
+/// The clocks of the forge and of the database may differ so much.
+const CLOCK_MARGIN_US: i64 = 300_000_000;
+
+/// The tokens of lost batches, by the commits that have merged them.
+pub(super) type LostTokens = BTreeMap<String, ClaimToken>;
 
 pub struct LostBatch {
     pub token: ClaimToken,
@@ -51,7 +60,9 @@ pub async fn list(relay: &Relay, partition: &Partition) -> Result<Vec<LostBatch>
     if head == start {
         return Ok(Vec::new());
     }
-    let lost = among(store, &relay.forge.commits_between(&project, &start, &head).await?).await?;
+    let commits = relay.forge.commits_between(&project, &start, &head).await?;
+    let squashed = without_trailer(relay, &project, commits.iter().collect(), Moment::EPOCH).await?;
+    let lost = among(store, &commits, &squashed).await?;
     // An operator has resumed the partition.
     if let Some(newest) = lost.first()
         && !has_paused(partition)
@@ -62,9 +73,33 @@ pub async fn list(relay: &Relay, partition: &Partition) -> Result<Vec<LostBatch>
     Ok(lost)
 }
 
+/// A person's squash can drop the trailer, so only the forge knows which branch such a commit has merged. The commits came after `read_at`.
+pub(super) async fn without_trailer(
+    relay: &Relay,
+    project: &ProjectRef,
+    mut commits: Vec<&Commit>,
+    read_at: Moment,
+) -> Result<LostTokens, EffectError> {
+    let mut lost = LostTokens::new();
+    commits.retain(|commit| token_of(&commit.message).is_none());
+    let Some(oldest) = commits.iter().map(|commit| commit.committed_at.unwrap_or(Moment::EPOCH)).min() else { return Ok(lost) };
+    let since = oldest.max(read_at).plus_us(-CLOCK_MARGIN_US).max(Moment::EPOCH);
+
+    for merged in relay.forge.merged_since(project, since).await? {
+        if let Some((_, token)) = parse_branch(&merged.name)
+            && commits.iter().any(|commit| commit.id == merged.commit)
+            && token_suffix(&relay.store).await?.ends(token)
+            && batch::find_by_token(&relay.store, token).await?.is_none()
+        {
+            lost.insert(merged.commit, token);
+        }
+    }
+    Ok(lost)
+}
+
 /// Pauses the partitions of the branch if the new commits have lost batches, and returns whether they have.
-pub(super) async fn pause_for(relay: &Relay, moved: &Moved<'_>) -> Result<bool, StoreError> {
-    let lost = among(&relay.store, &moved.commits).await?;
+pub(super) async fn pause_for(relay: &Relay, moved: &Moved<'_>, squashed: &LostTokens) -> Result<bool, StoreError> {
+    let lost = among(&relay.store, &moved.commits, squashed).await?;
     let Some(newest) = lost.first() else { return Ok(false) };
     for Partition { key: partition, .. } in partitions_of(&relay.store, moved.project).await? {
         let command = pause_command(&partition, newest);
@@ -87,14 +122,15 @@ pub(super) async fn first_start(store: &Store, project: &ProjectRef) -> Result<O
     Ok(None)
 }
 
-async fn among(store: &Store, commits: &[Commit]) -> Result<Vec<LostBatch>, StoreError> {
+async fn among(store: &Store, commits: &[Commit], squashed: &LostTokens) -> Result<Vec<LostBatch>, StoreError> {
     if commits.is_empty() {
         return Ok(Vec::new());
     }
     let suffix = token_suffix(store).await?;
     let mut lost: Vec<LostBatch> = Vec::new();
     for commit in commits {
-        let Some(token) = token_of(&commit.message).and_then(ClaimToken::from_hex).filter(|token| suffix.ends(*token)) else { continue };
+        let named = token_of(&commit.message).and_then(ClaimToken::from_hex).filter(|token| suffix.ends(*token));
+        let Some(token) = named.or(squashed.get(&commit.id).copied()) else { continue };
         if let Some(listed) = lost.iter_mut().find(|one| one.token == token) {
             if commit.parents.len() == 1 {
                 listed.commit = commit.clone();

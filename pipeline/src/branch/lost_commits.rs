@@ -3,31 +3,29 @@
 //! This happens before the position moves. Each step can be repeated, and the audit log says which commits are done.
 
 mod own_commit;
+mod passed_holds;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use deploys::recording::in_base;
-use model::decide::values::Kept;
-use model::decide::values::order::{Mark, Stage};
-use model::ids::{OperationId, Principal};
+use model::ids::{ClaimToken, OperationId, Principal};
 use model::message::restrictions::{Expiry, MarkedFile};
 use model::moment::Moment;
 use model::paths::is_allowed;
 use shared::StoreError;
 use shared::read::access::recorded::{self, Key};
+use shared::read::installation::seal_key;
 use shared::read::marks;
 use shared::read::partitions::Partition;
 use shared::store::Store;
 use shared::transactions::admit::withdraw::{WaitingEnd, Withdraw};
-use shared::transactions::values::record_lost::{self, Gaps, RecordLost, RecordLostOutcome, UnappliedExpiry};
-use shared::transactions::values::release_hold::ReleaseHold;
+use shared::transactions::values::record_lost::{self, Gaps, PostponedAccess, RecordLost, RecordLostOutcome, UnappliedExpiry};
 
 use self::own_commit::OwnCommit;
 use super::line::Line;
+use super::lost_batches::LostTokens;
 use super::moves::PATH_BYTES_MAX;
 use super::{ChangedFile, Moved, accesses, may_last, partitions_of, values};
 use crate::forge::{Commit, FileDifference, ForgeError};
-use crate::past::Contents;
 use crate::relay::{EffectError, Relay};
 
 /// A commit that was the head of the branch.
@@ -35,6 +33,8 @@ pub(super) struct LostCommit<'l> {
     pub commit: &'l Commit,
     /// The head before it.
     pub before: &'l str,
+    /// The head of the branch now.
+    pub head: &'l str,
     pub landed_at: Moment,
     /// `None`: the forge does not show that it brings a batch of Muster.
     pub own: Option<OwnCommit>,
@@ -47,7 +47,13 @@ impl LostCommit<'_> {
 }
 
 /// The commits came after `read_at`, and before `now`.
-pub(super) async fn record(relay: &Relay, moved: &Moved<'_>, read_at: Moment, now: Moment) -> Result<(), EffectError> {
+pub(super) async fn record(
+    relay: &Relay,
+    moved: &Moved<'_>,
+    squashed: &LostTokens,
+    read_at: Moment,
+    now: Moment,
+) -> Result<(), EffectError> {
     let partitions = partitions_of(&relay.store, moved.project).await?;
     let line = Line::of(moved);
     let mut step = Moved { commits: moved.commits.clone(), batches: moved.batches.clone(), own: moved.own.clone(), ..*moved };
@@ -60,10 +66,11 @@ pub(super) async fn record(relay: &Relay, moved: &Moved<'_>, read_at: Moment, no
             continue;
         }
 
-        let lost = LostCommit { commit, before: line.id(number), landed_at, own: None };
+        let lost = LostCommit { commit, before: line.id(number), head: moved.head, landed_at, own: None };
         step.from = Some(lost.before);
         step.head = &commit.id;
-        match Box::pin(record_one(relay, &step, moved.from, &partitions, lost)).await {
+        let token = own_commit::token(&relay.store, commit, &moved.commits).await?.or(squashed.get(&commit.id).copied());
+        match Box::pin(record_one(relay, &step, moved.from, &partitions, lost, token)).await {
             // After a few other errors, the position would move past the commits.
             Err(EffectError::Forge(error)) if may_last(&error) => return Err(unfinished(commit, &error.to_string())),
             result => result?,
@@ -82,19 +89,20 @@ async fn record_one(
     position: Option<&str>,
     partitions: &[Partition],
     mut lost: LostCommit<'_>,
+    token: Option<ClaimToken>,
 ) -> Result<(), EffectError> {
     let store = &relay.store;
-    let token = own_commit::token(store, lost.commit, &step.commits).await?;
     if let Some(token) = token {
-        lost.own = match own_commit::find(relay, step, partitions, &lost, token).await {
+        lost.own = match own_commit::find(relay, step, partitions, &lost, token, &seal_key(store).await?).await {
             Err(ForgeError::NotFound { .. } | ForgeError::Refused { .. }) => None,
             own => own?,
         };
     }
 
+    let mut gaps = Gaps { is_unconfirmed: token.is_some() && lost.own.is_none(), ..Gaps::default() };
     // Without a complete list, the commits of others may be older than the backup.
     if lost.own.is_some() || step.is_complete {
-        match Box::pin(record_files(relay, step, position, partitions, &lost)).await {
+        match Box::pin(record_files(relay, step, position, partitions, &lost, &mut gaps)).await {
             // The forge will never give these files. The comparison with the head then finds edits by hand.
             Err(EffectError::Forge(error @ (ForgeError::NotFound { .. } | ForgeError::Refused { .. }))) => {
                 let skipped = format!("the files of this commit ({error})");
@@ -111,10 +119,10 @@ async fn record_one(
     let each_once: BTreeMap<_, _> = allowed.map(|file| ((&file.request, &file.path), file)).collect();
     let files = replace_known_requests(store, each_once.into_values().cloned().collect()).await?;
 
-    let gaps = match &lost.own {
-        Some(own) => gaps_of(store, own).await?,
-        None => Gaps { is_unconfirmed: token.is_some(), ..Gaps::default() },
-    };
+    if let Some(own) = &lost.own {
+        gaps.lacks_trailers = !own.restrictions.is_complete();
+        gaps.expiries = unapplied_expiries(store, own).await?;
+    }
     let transaction =
         RecordLost { partition: partition.key.clone(), commit: lost.commit.id.clone(), landed_at: lost.landed_at, files, gaps };
     if store.run(&transaction).await? == RecordLostOutcome::Recorded || record_lost::command(step.head).is_recorded(store).await? {
@@ -129,6 +137,7 @@ async fn record_files(
     position: Option<&str>,
     partitions: &[Partition],
     lost: &LostCommit<'_>,
+    gaps: &mut Gaps,
 ) -> Result<(), EffectError> {
     let mut differences = relay.forge.changed_files(step.project, lost.before, step.head).await?;
     // The steps after the move of the position find moved files. Here, a move would look like a removal.
@@ -142,7 +151,7 @@ async fn record_files(
     if let Some(position) = position {
         Box::pin(values::record_lost(relay, step, position, partitions, &paths, lost)).await?;
     }
-    Box::pin(end_passed_holds(relay, step, partitions, &paths, lost)).await?;
+    gaps.passed_holds = Box::pin(passed_holds::find(relay, step, partitions, &paths, lost)).await?;
 
     let changed = |file: &FileDifference| ChangedFile {
         path: file.path.clone(),
@@ -152,68 +161,21 @@ async fn record_files(
         author: Some(lost.commit.author.clone()),
     };
     let files: Vec<ChangedFile> = differences.iter().map(changed).collect();
-    Box::pin(accesses::record_lost(relay, step, partitions, &files, lost)).await
-}
-
-/// Muster changes a held value only for another hold. So if its commit has changed one without a hold, a person had released that value.
-async fn end_passed_holds(
-    relay: &Relay,
-    step: &Moved<'_>,
-    partitions: &[Partition],
-    paths: &BTreeSet<&str>,
-    lost: &LostCommit<'_>,
-) -> Result<(), EffectError> {
-    let store = &relay.store;
-    let Some(own) = lost.own.as_ref().filter(|own| own.is_fully_known) else { return Ok(()) };
-    let Some(partition) = partitions.iter().find(|partition| partition.key == own.partition) else { return Ok(()) };
-    let places = partition.settings.places();
-
-    let mut holds = marks::of_paths(store, paths).await?;
-    let has_new_hold =
-        |hold: &Mark| hold.each_place().any(|place| own.restrictions.change_of(&hold.path, place).is_some_and(|new| new.holds));
-    // Grants and revokes ignore holds.
-    holds.retain(|hold| {
-        hold.holds && hold.stage() == Stage::Landed && hold.partition_key == own.partition && !places.is_source(&hold.path, None)
-    });
-    holds.retain(|hold| !has_new_hold(hold));
-    // If another reader has finished this commit, these holds may be those of later ones.
-    let command = record_lost::command(step.head);
-    if holds.is_empty() || command.is_recorded(store).await? {
-        return Ok(());
-    }
-
-    let mut contents = Contents::new(&*relay.forge, step.project);
-    let held: Vec<String> = holds.iter().map(|hold| hold.path.clone()).collect();
-    contents.read_texts(lost.before, &held).await?;
-    contents.read_texts(step.head, &held).await?;
-    for hold in holds {
-        let is_passed = hold.places.as_ref().is_none_or(|keys| {
-            let read = |commit: &str| {
-                in_base(&places, &contents.as_base(commit, &hold.path), &hold.path, &Vec::from_iter(keys), &partition.settings.secrets)
-            };
-            let is_key = |place: &edits::Edit| place.action == edits::Action::Unset;
-            let mut sides = keys.iter().zip(read(lost.before).into_iter().zip(read(step.head)));
-            sides.any(|(place, (old, new))| is_key(place) && old != Kept::Unknown && new != Kept::Unknown && old != new)
-        });
-        if is_passed {
-            store
-                .run(&ReleaseHold { operation: hold.operation_id, actor: Principal::branch(), reason: Some(command.reason.clone()) })
-                .await?;
-        }
-    }
+    let postponed = Box::pin(accesses::record_lost(relay, step, partitions, &files, lost)).await?;
+    gaps.postponed = postponed.into_iter().map(|(subject_id, target_key)| PostponedAccess { subject_id, target_key }).collect();
     Ok(())
 }
 
 /// An access misses its expiry if it ends earlier, if a request for it is underway, or if its entry is outside the places.
-async fn gaps_of(store: &Store, own: &OwnCommit) -> Result<Gaps, StoreError> {
-    let mut gaps = Gaps { lacks_trailers: !own.restrictions.is_complete(), ..Gaps::default() };
+async fn unapplied_expiries(store: &Store, own: &OwnCommit) -> Result<Vec<UnappliedExpiry>, StoreError> {
+    let mut unapplied = Vec::new();
     for Expiry { subject, target, until, .. } in &own.restrictions.expiries {
         let stored = recorded::of_names(store, &[(subject.clone(), target.clone())]).await?;
         if !stored.iter().any(|access| access.row.in_force && access.row.expires_at == Some(*until)) {
-            gaps.expiries.push(UnappliedExpiry { subject_id: subject.clone(), target_key: target.clone(), expires_at: until.to_rfc3339() });
+            unapplied.push(UnappliedExpiry { subject_id: subject.clone(), target_key: target.clone(), expires_at: until.to_rfc3339() });
         }
     }
-    Ok(gaps)
+    Ok(unapplied)
 }
 
 /// A request that waits in the backup has landed since. It is withdrawn, and its record gets a new id.

@@ -14,6 +14,7 @@ use shared::transactions::sweep::advance_branch::AdvanceBranch;
 use shared::transactions::sweep::note_branch::BranchNote;
 
 use super::left::Found;
+use super::lost_batches::LostTokens;
 use super::notes::Evidence;
 use super::stored::{note, position};
 use super::{Moved, late_merges, lost_batches, lost_commits, own, rewrites, values};
@@ -151,10 +152,11 @@ impl<'r> Reading<'r> {
 
         let unlisted_since = if self.omitted.is_empty() { None } else { Some(position.read_at) };
         Evidence { moved: &moved, recent: &self.recent, answered_at, unlisted_since }.note(relay, &self.unnoted).await?;
-        let has_lost = lost_batches::pause_for(relay, &moved).await?;
+        let squashed = Box::pin(self.search_squashes(&moved)).await?;
+        let has_lost = lost_batches::pause_for(relay, &moved, &squashed).await?;
         Box::pin(late_merges::correct(relay, &moved)).await?;
         if has_lost {
-            Box::pin(lost_commits::record(relay, &moved, position.read_at, answered_at)).await?;
+            Box::pin(lost_commits::record(relay, &moved, &squashed, position.read_at, answered_at)).await?;
         }
         let has_searched = self.search_lost_merges(&moved).await?;
         if !self.omitted.is_empty() {
@@ -208,6 +210,18 @@ impl<'r> Reading<'r> {
         list.fill(moved);
         self.list = Some(list);
         Ok(own::identify(&self.relay.store, moved, &self.recent).await?)
+    }
+
+    async fn search_squashes(&mut self, moved: &Moved<'_>) -> Result<LostTokens, EffectError> {
+        let unknown = moved.commits.iter().filter(|commit| moved.batch_of(&commit.id).is_none()).collect();
+        let read_at = if moved.from.is_some() { self.position.read_at } else { Moment::EPOCH };
+        match lost_batches::without_trailer(self.relay, self.project, unknown, read_at).await {
+            Err(EffectError::Forge(error)) if self.may_go_past(&error) => {
+                self.omitted.push(format!("the list of merges ({error})"));
+                Ok(LostTokens::new())
+            }
+            lost => lost,
+        }
     }
 
     /// Returns `false` if a row must do that later.

@@ -148,6 +148,14 @@ pub enum Containment {
     },
 }
 
+/// The source branch of a merged merge request.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct MergedBranch {
+    pub name: String,
+    /// The commit that has brought it to the target branch.
+    pub commit: String,
+}
+
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct OpenMergeRequest {
     pub iid: u64,

@@ -31,6 +31,7 @@ macro_rules! wrap_forge {
                 objectors(project: &ProjectRef, iid: u64) -> Vec<String>;
                 approvers(project: &ProjectRef, iid: u64) -> Vec<String>;
                 has_opened(project: &ProjectRef, iid: u64) -> bool;
+                merged_since(project: &ProjectRef, since: model::moment::Moment) -> Vec<MergedBranch>;
                 activity(project: &ProjectRef, iid: u64) -> Option<String>;
                 update_branch(project: &ProjectRef, iid: u64, head_sha: &str) -> Update;
                 ensure_comment(project: &ProjectRef, iid: u64, comment: &Comment) -> ();

@@ -4,6 +4,7 @@ use model::decide::claim::render::{Members, RenderedFile};
 use model::decide::values::secrets::SecretFiles;
 use model::files::BaseFiles;
 use shared::StoreError;
+use shared::read::installation::seal_key;
 use shared::read::settle::batch::Batch;
 use shared::read::settle::requesters::{Requested, requested};
 use shared::store::Store;
@@ -11,6 +12,7 @@ use shared::store::Store;
 use super::description::words_of_accesses;
 use super::open::trailer;
 use super::{message, restrictions};
+use crate::forge::seal::sealed;
 
 /// The message, and the facts that the description of the merge request shares with it.
 pub(crate) struct CommitText {
@@ -38,7 +40,8 @@ impl CommitText {
         let title = text.title();
         text.add(&message::requests(&requested));
         let restrictions = restrictions::of_batch(store, &requested, members, &secrets).await?;
-        let message = text.ended_by(&(restrictions.to_trailers() + &trailer(batch.token))) + "\n";
+        let trailers = sealed(&restrictions, batch.token, &seal_key(store).await?);
+        let message = text.ended_by(&(trailers + &trailer(batch.token))) + "\n";
         Ok(Self { title, message, requested, effective, secrets })
     }
 }

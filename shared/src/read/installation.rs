@@ -33,3 +33,10 @@ pub async fn token_suffix(store: &Store) -> Result<TokenSuffix, StoreError> {
     let hash = Sha256::digest(first.and_then(|(time,)| time).unwrap_or_default());
     Ok(TokenSuffix([hash[0], hash[1], hash[2], hash[3]]))
 }
+
+const READ_SEAL_KEY: &str = "/* installation.read_seal_key */ SELECT secret FROM seal_key WHERE id = 1";
+
+/// A migration has made it, and no function may change it.
+pub async fn seal_key(store: &Store) -> Result<String, StoreError> {
+    Ok(store.first(READ_SEAL_KEY, ()).await?.unwrap_or_default())
+}

@@ -465,7 +465,8 @@ fn rename_target(cast: &Cast) -> RenameTarget {
 /// Ends the access of alice.
 fn end_absent(own: &str, cast: &Cast) -> EndAbsent {
     let Request { subject, target, .. } = grant(&cast.subject("alice"), "db");
-    let accesses = vec![Absent { subject, target, granted_by: cast.member.clone(), operation: operation_of(own), by_hand: None }];
+    let accesses =
+        vec![Absent { subject, target, granted_by: cast.member.clone(), operation: operation_of(own), by_hand: None, is_revoked: false }];
     EndAbsent {
         partition: partition_key("default"),
         accesses,

@@ -3,6 +3,6 @@
 mod audit_sql;
 pub mod ops;
 
-mod costly {
-    mod restores;
+pub mod costly {
+    pub mod restores;
 }

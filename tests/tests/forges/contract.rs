@@ -263,6 +263,8 @@ async fn a_commit_merges_after_its_pipeline_has_passed_and_git_finds_it(kind: Fo
     }
     assert_eq!(tested.forge.withdraw(&tested.project, proposal.iid).await.expect("an answer").state, MrState::Merged);
     assert_eq!(tested.forge.has_opened(&tested.project, proposal.iid).await, Ok(true));
+    let merged = tested.forge.merged_since(&tested.project, model::moment::Moment::EPOCH).await;
+    assert_eq!(merged, Ok(vec![pipeline::forge::MergedBranch { name: proposal.plan.branch.clone(), commit }]));
     assert_eq!(tested.git(&["rev-parse", &proposal.plan.branch]).await, proposal.head, "the branch stays");
 }
 

@@ -2,18 +2,12 @@
 
 use std::convert::identity;
 
-use serde::Deserialize;
 use serde_json::json;
 
-use super::repository::{Repository, parsed, write_error};
-use super::wire::{Pull, User};
+use super::repository::{Repository, write_error};
+use super::wire::Pull;
 use crate::forge::http::encoding::{encoded, encoded_path};
 use crate::forge::{ForgeError, ForgeResult, MergeRequestPlan, MergeRequestRef, OpenMergeRequest};
-
-#[derive(Deserialize)]
-struct Authored {
-    user: Option<User>,
-}
 
 impl Repository<'_> {
     /// Gitea opens a second pull request for a branch if the first one has ended, or if two calls come at the same time. So this looks
@@ -55,16 +49,6 @@ impl Repository<'_> {
     /// The pull request of the branch, in any state. Gitea 29 deprecates this route, but still has it.
     pub async fn pull_of(&self, branch: &str) -> ForgeResult<Option<Pull>> {
         self.find("find the pull request", &format!("pulls/{}/{}", encoded(self.target_branch), encoded_path(branch))).await
-    }
-
-    /// The token may not read its own user. But it may search for the pull requests of that user, and each names its author.
-    pub async fn has_opened(&self, number: u64) -> ForgeResult<bool> {
-        let search = "repos/issues/search?type=pulls&state=all&created=true&limit=1";
-        let own: Option<Vec<Authored>> = parsed(&self.gitea.client.get("search our pull requests", search).await?)?;
-        let Some(us) = own.into_iter().flatten().find_map(|pull| pull.user) else { return Ok(false) };
-
-        let pull: Option<Authored> = self.find("read the pull request", &format!("pulls/{number}")).await?;
-        Ok(pull.and_then(|pull| pull.user) == Some(us))
     }
 
     /// Forks can have branches with our names, so their pull requests are left out.

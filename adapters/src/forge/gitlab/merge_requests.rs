@@ -4,6 +4,7 @@
 
 use std::time::SystemTime;
 
+use model::moment::Moment;
 use serde_json::json;
 
 use super::reply::Reply;
@@ -12,7 +13,8 @@ use super::route::with_query;
 use super::wire::{MergeRequest, User};
 use crate::forge::optional::{accepted, leave_out, optional};
 use crate::forge::{
-    ForgeError, ForgeResult, MergeRequestPlan, MergeRequestRef, Mergeability, MrFacts, MrState, OpenMergeRequest, PipelineState,
+    ForgeError, ForgeResult, LISTED_COMMITS_MAX, MergeRequestPlan, MergeRequestRef, Mergeability, MergedBranch, MrFacts, MrState,
+    OpenMergeRequest, PipelineState,
 };
 
 /// Pages of 100 open merge requests that are read, at most.
@@ -99,6 +101,24 @@ impl Repository<'_> {
     pub async fn has_opened(&self, iid: u64) -> ForgeResult<bool> {
         let author = self.must_read(iid).await?.author.map(|user| user.id);
         Ok(author == Some(self.our_user().await?))
+    }
+
+    pub async fn merged_since(&self, since: Moment) -> ForgeResult<Vec<MergedBranch>> {
+        let since = since.to_rfc3339();
+        let target = self.project.target_branch.as_str();
+        let query = [("state", "merged"), ("target_branch", target), ("updated_after", since.as_str()), ("per_page", "100")];
+        let mut route = with_query("merge_requests", &query);
+        let mut merged = Vec::new();
+        for _ in 0..LISTED_COMMITS_MAX / 100 {
+            let reply = self.get("list merged merge requests", &route).await?;
+            for found in self.required::<Vec<MergeRequest>>(&reply, "merge requests")? {
+                let commit = [found.merge_commit_sha, found.squash_commit_sha].into_iter().flatten().find(|id| !id.is_empty());
+                merged.extend(commit.map(|commit| MergedBranch { name: found.source_branch, commit }));
+            }
+            let Some(next) = reply.next_page else { break };
+            route = format!("merge_requests?{next}");
+        }
+        Ok(merged)
     }
 
     pub async fn activity(&self, iid: u64) -> ForgeResult<Option<String>> {

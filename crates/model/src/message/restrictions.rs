@@ -19,7 +19,9 @@ const HOLD: &str = "Muster-Hold";
 const BUILD: &str = "Muster-Build";
 /// Each commit has it. So a reader can tell a commit without restrictions from one that has lost them, or from one of an older release.
 const COUNT: &str = "Muster-Restrictions";
-pub const NAMES: [&str; 4] = [EXPIRY, HOLD, BUILD, COUNT];
+/// It shows that nobody has changed the others.
+pub const SEAL: &str = "Muster-Seal";
+pub const NAMES: [&str; 5] = [EXPIRY, HOLD, BUILD, COUNT, SEAL];
 
 /// Most bytes of the trailers of one commit.
 const BYTES_MAX: usize = 200_000;

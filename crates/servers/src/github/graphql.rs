@@ -7,7 +7,7 @@ use serde_json::{Map, Value, json};
 
 use super::rest::index;
 use super::server::{Call, text};
-use super::world::{BOT, PROJECT, Pull, World};
+use super::world::{BOT, PROJECT, Pull, SOME_TIME, World};
 
 /// Fewer than a call asks for, so that tests meet several pages.
 const PAGE_SIZE: usize = 2;
@@ -62,6 +62,14 @@ impl World {
                     (variables["states"].is_null() || pull.is_open()) && variables["head"].as_str().is_none_or(|head| head == pull.branch)
                 };
                 let nodes: Vec<Value> = (0..self.pulls.len()).filter(|at| is_asked(&self.pulls[*at])).map(|at| self.listed(at)).collect();
+                json!({ "pullRequests": page(&nodes, &variables["after"]) })
+            }
+            "query Merged" => {
+                let view = |pull: &Pull| {
+                    Some(json!({ "headRefName": pull.branch, "updatedAt": SOME_TIME, "mergeCommit": { "oid": pull.merged_as.as_ref()? } }))
+                };
+                let nodes: Vec<Value> =
+                    self.pulls.iter().rev().filter(|pull| pull.base == text(&variables["base"])).filter_map(view).collect();
                 json!({ "pullRequests": page(&nodes, &variables["after"]) })
             }
             "query RecentHeads" => {

@@ -136,13 +136,6 @@ pub async fn offboard(relay: &Relay, event: Event, stop_at: Instant) -> Answered
     let mut next = None;
     let open: Vec<Partition> = partitions(&relay.store).await?.into_iter().filter(|partition| partition.closed_at.is_none()).collect();
     let is_first_part = from.partition.is_empty();
-    // A revoke of an access that a lost commit has ended would hide the time of that end.
-    for partition in open.iter().filter(|partition| !command.dry_run && pipeline::branch::lost_batches::has_paused(partition)) {
-        let project = pipeline::forge::ProjectRef::of(&partition.settings);
-        if let Err(error) = pipeline::branch::head(relay, &project).await {
-            pipeline::branch::tell_unread(&project, &error);
-        }
-    }
     let mut first_revokes =
         if is_first_part && !command.dry_run { revoke_recorded(relay, &open, &person.subjects, &command).await? } else { Vec::new() };
     for partition in open.iter().filter(|partition| from.search.is_none() && partition.key.as_str() >= from.partition.as_str()) {

@@ -1,27 +1,32 @@
 //! Names what the commits after a backup may have had, although Muster could not record it. `doctor` and `resume` show it.
 
+use std::collections::BTreeSet;
+
+use model::ids::OperationId;
 use model::state::HandChange;
+use pipeline::branch::lost_gaps;
 use shared::StoreError;
 use shared::read::access::recorded;
+use shared::read::marks;
 use shared::read::partitions::Partition;
-use shared::read::sweep::branches;
 use shared::store::Store;
-use shared::transactions::values::record_lost::{Gaps, UnappliedExpiry};
+use shared::transactions::values::record_lost::{Gaps, PostponedAccess, UnappliedExpiry};
 
 /// Most sentences of an answer. The rest is counted.
 const NAMED_MAX: usize = 200;
 const HOLDS_CURE: &str = "`muster holds` shows the holds in force; set a missing one again, and run the newest deploy job";
 
 pub(crate) async fn in_words(store: &Store, partition: &Partition) -> Result<Vec<String>, StoreError> {
-    let (project, branch) = (&partition.settings.project, &partition.settings.target_branch);
-    let Some(start) = branches::position(store, project, branch).await?.and_then(|position| position.lost_after) else {
-        return Ok(Vec::new());
-    };
-    let commits: Vec<String> = branches::commits_after(store, project, branch, &start).await?.into_iter().rev().map(|(id, _)| id).collect();
+    let all = lost_gaps::of_commits(store, partition).await?;
+    let commits: Vec<String> = all.iter().map(|(commit, _)| commit.clone()).collect();
 
     let mut sentences = without_trailers(store, partition, &commits).await?;
-    for commit in &commits {
-        sentences.extend(gaps_in_words(commit, Gaps::of_commit(store, commit).await?));
+    let mut named = BTreeSet::new();
+    for (commit, gaps) in &all {
+        sentences.extend(gaps_in_words(commit, gaps));
+        for hold in gaps.passed_holds.iter().filter(|hold| named.insert(*hold)) {
+            sentences.extend(passed_hold(store, commit, hold).await?);
+        }
     }
 
     if sentences.len() > NAMED_MAX {
@@ -31,7 +36,7 @@ pub(crate) async fn in_words(store: &Store, partition: &Partition) -> Result<Vec
     Ok(sentences)
 }
 
-/// The accesses that look like edits by hand. A squash makes a commit of Muster look so.
+/// The accesses that look like edits by hand. A commit of Muster looks so if its trailers do not count.
 async fn without_trailers(store: &Store, partition: &Partition, commits: &[String]) -> Result<Vec<String>, StoreError> {
     let mut sentences = Vec::new();
     for kind in [HandChange::Added, HandChange::Changed, HandChange::Returned] {
@@ -50,20 +55,41 @@ async fn without_trailers(store: &Store, partition: &Partition, commits: &[Strin
     Ok(sentences)
 }
 
-fn gaps_in_words(commit: &str, gaps: Gaps) -> Vec<String> {
+/// `None`: the hold has ended since.
+async fn passed_hold(store: &Store, commit: &str, hold: &OperationId) -> Result<Option<String>, StoreError> {
+    Ok(marks::holds_of(store, hold).await?.first().map(|mark| {
+        format!(
+            "{}, but commit {commit} of Muster came later. If this hold was released after the backup, run `muster release {hold}`",
+            mark.hold_in_words()
+        )
+    }))
+}
+
+fn gaps_in_words(commit: &str, gaps: &Gaps) -> Vec<String> {
     let mut sentences = Vec::new();
     if gaps.is_unconfirmed {
         sentences
             .push(format!("the forge does not confirm that commit {commit} is Muster's own, so no trailer of it counts. {HOLDS_CURE}"));
     }
     if gaps.lacks_trailers {
-        sentences.push(format!("commit {commit} lacks trailers, so a hold or a build number may be lost. {HOLDS_CURE}"));
-    }
-    for UnappliedExpiry { subject_id, target_key, expires_at } in gaps.expiries {
         sentences.push(format!(
-            "commit {commit} gave {subject_id} access to {target_key} until {expires_at}, and Muster has not recorded this expiry. \
-             Grant it again with --until, or revoke it"
+            "commit {commit} lacks trailers, or their seal is wrong. So a hold, a build number or an expiry may be lost. {HOLDS_CURE}"
         ));
+    }
+    for PostponedAccess { subject_id, target_key } in &gaps.postponed {
+        sentences.push(format!(
+            "commit {commit} changed the access of {subject_id} to {target_key} while another request for it was open. \
+             So `muster accesses --at` lacks the time of this change"
+        ));
+    }
+    for expiry in &gaps.expiries {
+        let UnappliedExpiry { subject_id, target_key, expires_at } = expiry;
+        let rest = if gaps.is_postponed(expiry) {
+            ". `muster resume` sets this expiry, unless the access ends earlier. No earlier role returns then"
+        } else {
+            ", and Muster has not recorded this expiry. Grant it again with --until, or revoke it"
+        };
+        sentences.push(format!("commit {commit} gave {subject_id} access to {target_key} until {expires_at}{rest}"));
     }
     sentences
 }

@@ -6,7 +6,7 @@ use api::ops::rounds::{PausedAll, Pauses, Resumed, ResumedAll, StillRunning};
 use api::ops::{Changed, NoMore, Outcome, texts};
 use model::ids::PartitionKey;
 use model::moment::Moment;
-use pipeline::branch::{self, lost_batches};
+use pipeline::branch::{self, lost_batches, lost_gaps};
 use pipeline::forge::ProjectRef;
 use pipeline::relay::{EffectError, Relay};
 use serde::Deserialize;
@@ -122,7 +122,7 @@ pub async fn resume(relay: &Relay, mut event: Event) -> Answered {
     let partition = valid("partition", PartitionKey::parse(order.partition))?;
     let mut others = partitions(&relay.store).await?;
     let unrestored = match others.iter().find(|own| own.key == partition && lost_batches::has_paused(own)) {
-        Some(own) => Box::pin(record_lost_commits(relay, own)).await?,
+        Some(own) => Box::pin(record_lost_commits(relay, own, &command)).await?,
         None => Vec::new(),
     };
     // This comes first, so that an audit between the two steps does not pause the partition again.
@@ -137,14 +137,24 @@ pub async fn resume(relay: &Relay, mut event: Event) -> Answered {
 }
 
 /// Without the lost commits, a round would ignore their holds and build numbers. Returns what Muster could not record.
-async fn record_lost_commits(relay: &Relay, partition: &Partition) -> Answered<Vec<String>> {
-    match branch::head(relay, &ProjectRef::of(&partition.settings)).await {
-        Ok(_) => Ok(unrestored::in_words(&relay.store, partition).await?),
-        Err(EffectError::Store(error)) => Err(error.into()),
-        Err(EffectError::Forge(error)) => Err(Halt::refused(format!(
+async fn record_lost_commits(relay: &Relay, partition: &Partition, command: &Command) -> Answered<Vec<String>> {
+    let unfinished = |error: EffectError| match error {
+        EffectError::Store(error) => Halt::from(error),
+        EffectError::Forge(error) => Halt::refused(format!(
             "Muster must first record the commits that the database has lost, and could not finish: {error}. Resume again later"
-        ))),
+        )),
+    };
+    branch::head(relay, &ProjectRef::of(&partition.settings)).await.map_err(unfinished)?;
+
+    if let Some(access) = lost_gaps::set_postponed_expiries(relay, partition, command).await.map_err(unfinished)?.first() {
+        let row = &access.row;
+        return Err(Halt::refused(format!(
+            "Muster must first set the lost expiry of {} on {}, and another request for this access has not ended. \
+             Wait for it, or run `muster withdraw {}`. Then resume again",
+            row.subject_id, row.target_key, row.last_request
+        )));
     }
+    Ok(unrestored::in_words(&relay.store, partition).await?)
 }
 
 fn is_paused(partition: &Partition) -> bool {

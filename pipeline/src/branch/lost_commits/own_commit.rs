@@ -1,7 +1,8 @@
 //! Decides whether a commit brings a lost batch of Muster, so that its trailers count.
 //!
 //! Anybody can type an author, and copy a message. But only the forge says which account has opened a merge request, and which commit has
-//! merged it. The trailers come from the first commit of that merge request, so a squash does not drop them.
+//! merged it. The trailers come from the first commit of that merge request, so a squash does not drop them. They count only with
+//! their seal.
 
 use model::ids::{ClaimToken, OperationId, PartitionKey, branch_name};
 use model::message::restrictions::Restrictions;
@@ -12,6 +13,7 @@ use shared::store::Store;
 
 use super::LostCommit;
 use crate::branch::Moved;
+use crate::forge::seal::verified;
 use crate::forge::trailer::{REQUEST_LINE, carries, token_of};
 use crate::forge::{Commit, ForgeError, MrFacts, MrState, Symptom};
 use crate::relay::Relay;
@@ -44,6 +46,7 @@ pub(super) async fn find(
     partitions: &[Partition],
     &LostCommit { commit, before, .. }: &LostCommit<'_>,
     token: ClaimToken,
+    seal_key: &str,
 ) -> Result<Option<OwnCommit>, ForgeError> {
     let Some((partition, facts)) = merge_request(relay, moved, partitions, token).await? else { return Ok(None) };
     let Some(head) = &facts.head_sha else { return Ok(None) };
@@ -62,7 +65,7 @@ pub(super) async fn find(
         return Ok(None);
     }
 
-    let restrictions = Restrictions::of_message(&first.message);
+    let restrictions = verified(&first.message, token, seal_key).unwrap_or_default();
     let is_alone = commits.iter().filter(|listed| listed.parents.len() == 1).count() == 1;
     let is_fully_known = is_alone && restrictions.is_complete();
     Ok(Some(OwnCommit { partition, restrictions, is_fully_known, message: first.message.clone() }))

@@ -31,6 +31,8 @@ pub struct Absent {
     /// Id of the revoke that is stored for it, chosen before BEGIN.
     pub operation: OperationId,
     pub by_hand: Option<HandEdit>,
+    /// Only after a restore: a lost revoke of Muster has removed the entry, so it must not come back.
+    pub is_revoked: bool,
 }
 
 #[derive(Debug, Clone)]
@@ -81,7 +83,7 @@ const INSERT_OPERATIONS: &str = sql!(
     "/* end_absent.insert_operations */ \
     INSERT INTO operation (operation_id, partition_key, subject_id, target_key, action, status, requested_by, requester, reason, code, \
         settled_at) \
-    VALUES (?, ?, ?, ?, {Action::Revoke}, {OperationStatus::Merged}, ?, ?, ?, 'absent', COALESCE(?, CURRENT_TIMESTAMP(6)))"
+    VALUES (?, ?, ?, ?, {Action::Revoke}, {OperationStatus::Merged}, ?, ?, ?, IF(?, 'adopted', 'absent'), COALESCE(?, CURRENT_TIMESTAMP(6)))"
 );
 
 const INSERT_HISTORY: &str = "/* end_absent.insert_binding_history */ \
@@ -141,8 +143,9 @@ impl EndAbsent {
         let (from, to) = statuses();
         let mut rows = Vec::from_iter(self.compared.as_ref().map(ComparedHead::guard));
         let all = || ending.iter().map(|(one, _)| *one);
-        let operation =
-            |one: &Absent| (&one.operation, partition, &one.subject, &one.target, actor, &self.person, reason, landed_at).into();
+        let operation = |one: &Absent| {
+            (&one.operation, partition, &one.subject, &one.target, actor, &self.person, reason, one.is_revoked, landed_at).into()
+        };
         rows.extend(insert(INSERT_OPERATIONS, all().map(operation)));
         for (one, version) in ending {
             rows.extend(guarded(CLOSE_READ_BINDING, (to, &one.operation, &one.subject, &one.target, version)));

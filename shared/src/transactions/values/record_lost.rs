@@ -42,10 +42,20 @@ pub struct RecordLost {
 pub struct Gaps {
     /// It names a lost batch, but the forge does not show that it is Muster's own.
     pub is_unconfirmed: bool,
-    /// It is Muster's own, but some of its trailers are missing.
+    /// It is Muster's own, but some of its trailers are missing, or their seal is wrong.
     pub lacks_trailers: bool,
     /// The accesses that have not got the expiry of their trailer.
     pub expiries: Vec<UnappliedExpiry>,
+    /// The accesses that it has changed while the database had an open request for them.
+    pub postponed: Vec<PostponedAccess>,
+    /// The holds whose values it has changed. A person may have released them before.
+    pub passed_holds: BTreeSet<OperationId>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PostponedAccess {
+    pub subject_id: SubjectId,
+    pub target_key: TargetKey,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -59,6 +69,14 @@ pub struct UnappliedExpiry {
 impl Gaps {
     pub async fn of_commit(store: &Store, commit: &str) -> Result<Self, StoreError> {
         Ok(recorded::state_after(store, command(commit).audit_id()).await?.unwrap_or_default())
+    }
+
+    /// Whether an open request was in the way of this expiry.
+    pub fn is_postponed(&self, expiry: &UnappliedExpiry) -> bool {
+        let is_same = |access: &PostponedAccess| {
+            access.subject_id.folded() == expiry.subject_id.folded() && access.target_key.folded() == expiry.target_key.folded()
+        };
+        self.postponed.iter().any(is_same)
     }
 }
 

@@ -32,9 +32,12 @@ struct Divided {
 }
 
 impl Divided {
-    /// Creates users for this database only, with the rights in the document.
     async fn new() -> Self {
-        let journey = Journey::new().await;
+        Self::of(Journey::new().await).await
+    }
+
+    /// Creates users for this database only, with the rights in the document.
+    async fn of(journey: Journey) -> Self {
         let database = database(&journey.world).await;
         for user in USERS {
             let name = named(&database, user);

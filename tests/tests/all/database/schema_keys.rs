@@ -121,6 +121,7 @@ async fn every_table_has_a_version_except_append_only_tables() {
         "request_path",
         "review",
         "revoke_key",
+        "seal_key",
         "spelling",
         "tally_position",
         "value_change",

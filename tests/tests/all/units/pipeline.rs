@@ -2,8 +2,10 @@
 
 use std::time::{Duration, Instant};
 
-use model::ids::SubjectId;
+use model::ids::{ClaimToken, SubjectId};
+use model::message::restrictions::Restrictions;
 use pipeline::deadline::stop_at;
+use pipeline::forge::seal::{sealed, verified};
 use pipeline::forge::trailer::carries;
 use pipeline::relay::description::{code, listed};
 use pipeline::search::Names;
@@ -97,4 +99,20 @@ async fn a_slow_item_does_not_delay_others_or_change_the_order() {
         working.boxed()
     });
     assert_eq!(answers.await, (0..3 * LANES).collect::<Vec<_>>());
+}
+
+#[test]
+fn amended_trailers_do_not_count() {
+    let expiry = "Muster-Expiry: until=2027-01-31T09:00:00.000000Z subject=omar target=wiki\n";
+    let restrictions = Restrictions::of_message(&format!("{expiry}Muster-Restrictions: 1"));
+    let token = ClaimToken::random();
+    let message = format!("Grant\n\n{}Muster-Batch: {}\n", sealed(&restrictions, token, "key"), token.hex());
+    let reworded = message.replace("Grant", "Other words").replace('\n', "\r\n");
+    assert_eq!((restrictions.expiries.len(), verified(&reworded, token, "key")), (1, Some(restrictions)));
+
+    let dropped = message.replace(expiry, "").replace("Restrictions: 1", "Restrictions: 0");
+    for amended in [dropped, message.replace("2027-01", "2037-01"), message.replace("wiki", "wiki temporary=yes")] {
+        assert_eq!(verified(&amended, token, "key"), None, "{amended}");
+    }
+    assert_eq!([verified(&message, ClaimToken::random(), "key"), verified(&message, token, "other")], [None, None]);
 }

@@ -61,7 +61,7 @@ async fn a_conventional_template_gives_conventional_commits() {
             assert!(value.split('@').all(|part| log.contains(part)), "{log}");
         }
         for trailers in logs(&journey, "%(trailers)") {
-            let trailers = trailers.replace("Muster-Restrictions: 0\n", "");
+            let trailers = Vec::from_iter(model::message::restrictions::Restrictions::other_lines(&trailers)).join("\n");
             assert!(trailers.starts_with(&format!("Refs: OPS-1234\n{SIGNED}\nMuster-Batch: ")), "{trailers}");
         }
     }

@@ -99,7 +99,8 @@ pub async fn the_trailers_of_a_template_end_the_commit_and_the_merge(kind: Forge
     })
     .await;
     for commit in ["main", "main^2"] {
-        let read = tested.git(&["log", "-1", "--format=%s%n%(trailers)", commit]).await.replace("Muster-Restrictions: 0\n", "");
+        let read = tested.git(&["log", "-1", "--format=%s%n%(trailers)", commit]).await;
+        let read = Vec::from_iter(model::message::restrictions::Restrictions::other_lines(&read)).join("\n");
         assert!(read.starts_with(&format!("chore(access): 1 request\n{SIGNED}\nMuster-Batch: ")), "{read}");
     }
 }

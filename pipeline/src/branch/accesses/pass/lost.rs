@@ -9,9 +9,9 @@ use model::ids::Principal;
 use model::message::restrictions::Expiry;
 use model::request::Earlier;
 use model::state::{Action, OperationStatus};
-use shared::StoreError;
-use shared::read::access::recorded::Recorded;
+use shared::read::access::recorded::{Key, Recorded};
 use shared::read::partitions::Partition;
+use shared::read::persons::{AskedNames, with_lockouts};
 use shared::read::spellings;
 use shared::transactions::access::adopt::Present;
 use shared::transactions::access::by_hand::Committed;
@@ -39,23 +39,24 @@ impl Before<'_> {
 }
 
 impl<'p> Pass<'p> {
+    /// Returns the accesses whose change is not recorded, because a request for them is open.
     pub async fn run_for_lost(
         relay: &'p Relay,
         moved: &'p Moved<'p>,
         partition: &'p Partition,
         touched: &'p Touched,
         lost: &LostCommit<'_>,
-    ) -> Result<(), EffectError> {
+    ) -> Result<Vec<Key>, EffectError> {
         if touched.selected.is_empty() {
-            return Ok(());
+            return Ok(Vec::new());
         }
         let pass = Self { relay, moved, partition, places: partition.settings.places(), touched };
         let part = pass.selection(&[]).read(moved.project.at(&*relay.forge, lost.before), &Known::new()).await?;
         let before = Before { part: &part, by_folded_names: part.accesses.iter().map(|(key, entry)| (folded(key), entry)).collect() };
 
         for _ in 0..ATTEMPTS {
-            if Box::pin(pass.attempt_lost(lost, &before)).await? {
-                return Ok(());
+            if let Some(postponed) = Box::pin(pass.attempt_lost(lost, &before)).await? {
+                return Ok(postponed);
             }
         }
         Err(pass.outrun())
@@ -65,8 +66,8 @@ impl<'p> Pass<'p> {
         Selection { places: &self.places, prefixes: &self.partition.settings.allowed_prefixes, selected: &self.touched.selected, recorded }
     }
 
-    /// `false`: an access has changed since it was read.
-    async fn attempt_lost(&self, lost: &LostCommit<'_>, before: &Before<'_>) -> Result<bool, EffectError> {
+    /// `None`: an access has changed since it was read.
+    async fn attempt_lost(&self, lost: &LostCommit<'_>, before: &Before<'_>) -> Result<Option<Vec<Key>>, EffectError> {
         let Self { relay, moved, partition, places, touched } = self;
         let store = &relay.store;
         let at = moved.project.at(&*relay.forge, moved.head);
@@ -77,13 +78,13 @@ impl<'p> Pass<'p> {
         let mut findings = compare(store, places, &part, recorded).await?;
         let command = record_lost::command(moved.head);
         if command.is_recorded(store).await? {
-            return Ok(true);
+            return Ok(Some(Vec::new()));
         }
 
         let is_concerned = |one: &Finding| before.entry(one) != one.entry.as_ref() || lost.expiry_of(&one.key).is_some();
         findings.retain(|one| is_concerned(one) && !foreign.contains(&one.key.1) && self.is_in_places(one));
         if self.withdraw_outdated(&findings, lost).await? {
-            return Ok(false);
+            return Ok(None);
         }
 
         compare_own_changes(at, places, &mut findings).await?;
@@ -96,17 +97,20 @@ impl<'p> Pass<'p> {
         }
 
         let recorder = Recorder { store, partition, places, command: &command, compared: None, landed_at: Some(lost.landed_at) };
-        Box::pin(self.write_lost(&recorder, at, &findings, lost, before)).await
+        let is_written = Box::pin(self.write_lost(&recorder, at, &findings, lost, before)).await?;
+        let postponed = findings.into_iter().filter(|one| one.difference == Difference::Underway).map(|one| one.key).collect();
+        Ok(is_written.then_some(postponed))
     }
 
     /// A request that is open in the backup must not land again, or over a later commit of Muster. Returns whether one has ended.
-    async fn withdraw_outdated(&self, findings: &[Finding], lost: &LostCommit<'_>) -> Result<bool, StoreError> {
+    async fn withdraw_outdated(&self, findings: &[Finding], lost: &LostCommit<'_>) -> Result<bool, EffectError> {
         let Some(own) = &lost.own else { return Ok(false) };
+        let needless = Box::pin(self.needless_revokes(findings, lost)).await?;
         let mut has_withdrawn = false;
         for finding in findings {
             let Some(Recorded { row, .. }) = finding.recorded.as_ref().filter(|recorded| recorded.is_underway()) else { continue };
             let is_waiting = row.last_status == OperationStatus::Waiting;
-            let is_outdated = own.has_request(&row.last_request) || row.is_expiring && is_waiting;
+            let is_outdated = own.has_request(&row.last_request) || row.is_expiring && is_waiting || needless.contains(&finding.key);
             let has_work_left = row.last_action == Action::Revoke && finding.entry.is_some();
             if is_outdated && !has_work_left {
                 let transaction =
@@ -116,6 +120,21 @@ impl<'p> Pass<'p> {
             }
         }
         Ok(has_withdrawn)
+    }
+
+    /// The accesses with a waiting revoke whose work this commit has done, and no later one has undone. That revoke would hide when they ended.
+    async fn needless_revokes(&self, findings: &[Finding], lost: &LostCommit<'_>) -> Result<Vec<Key>, EffectError> {
+        let has_waiting_revoke =
+            |old: &Recorded| old.row.in_force && old.row.last_action == Action::Revoke && old.row.last_status == OperationStatus::Waiting;
+        let removed = findings.iter().filter(|one| one.entry.is_none() && one.recorded.as_ref().is_some_and(has_waiting_revoke));
+        let mut keys: Vec<Key> = removed.map(|one| one.key.clone()).collect();
+        if keys.is_empty() {
+            return Ok(keys);
+        }
+
+        let now = self.selection(&[]).read(self.moved.project.at(&*self.relay.forge, lost.head), &Known::new()).await?;
+        keys.retain(|key| now.unreadable_paths.is_empty() && now.accesses.keys().all(|present| folded(present) != folded(key)));
+        Ok(keys)
     }
 
     async fn write_lost(
@@ -130,6 +149,7 @@ impl<'p> Pass<'p> {
 
         let new: Vec<&Finding> = findings.iter().filter(|one| one.is_new()).collect();
         for some in new.chunks(AT_ONCE) {
+            let persons = with_lockouts(recorder.store, &AskedNames::of(some.iter().map(|one| one.key.0.as_str()))).await?;
             let mut accesses = Vec::new();
             for (finding, access) in some.iter().zip(recorder.presents(at, some).await?) {
                 // The comparison with the head reports a file that is not valid.
@@ -137,7 +157,10 @@ impl<'p> Pass<'p> {
                 if let Some(expiry) = lost.expiry_of(&finding.key) {
                     shorten(&mut access, expiry, self.replaced(finding, before));
                 }
-                if !is_by_hand && !access.has_returned() {
+                // Muster may grant again what it has revoked.
+                let is_in_force = finding.recorded.as_ref().is_some_and(|old| old.row.in_force);
+                let needs_look = access.has_returned() && (is_in_force || persons.is_locked_out(&access.subject));
+                if !is_by_hand && !needs_look {
                     access.by_hand = None;
                 }
                 accesses.push(access);

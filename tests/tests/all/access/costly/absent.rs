@@ -20,6 +20,7 @@ fn ending(granted_by: &OperationId) -> EndAbsent {
         granted_by: granted_by.clone(),
         operation: OperationId::new(),
         by_hand: None,
+        is_revoked: false,
     };
     EndAbsent {
         partition: partition_key("default"),

@@ -1,6 +1,9 @@
 //! These tests take too long for `make test`.
 
 use super::*;
+use crate::operate::costly::restores::{backup, land, with_database};
+use crate::values::costly::incidents::shop;
+use crate::values::{hold, job};
 
 #[tokio::test]
 async fn the_database_user_of_ops_can_run_every_action() {
@@ -91,4 +94,27 @@ async fn the_database_user_of_ops_can_run_every_action() {
 
     let missing: Vec<&str> = ops::ACTIONS.iter().map(|(name, _)| *name).filter(|name| !done.contains(*name)).collect();
     assert!(missing.is_empty(), "this test in {} does not order these actions of ops: {missing:?}", file!());
+}
+
+#[tokio::test]
+async fn each_reader_of_the_branch_can_record_the_commits_after_a_backup() {
+    let mut journey = shop().await;
+    land(&journey, grant("dana", "db")).await;
+    let waiting = journey.world.admitted(job(60, &[("tag", "v60")])).await;
+    let copy = backup(&journey.world).await;
+    crate::places::finish(&journey).await;
+    land(&journey, hold(&[("tag", "v41")])).await;
+    land(&journey, revoke("dana", "db")).await;
+    land(&journey, crate::places::grant_with("kim", "db", json!({ "expires_at": "2098-01-01T00:00:00Z" }))).await;
+
+    for user in ["claim_round", "settle", "sweep", "ops"] {
+        let all = Divided::of(with_database(journey, backup(&copy).await).0).await;
+        pipeline::branch::follow_all(&all.runner(user).await).await;
+        let world = &all.journey.world;
+        let restrictions = (world.count("place_mark WHERE holds = 1").await, world.count("binding WHERE expires_at IS NOT NULL").await);
+        assert_eq!(restrictions, (1, 1), "{user}");
+        assert_eq!([all.journey.status_of(&waiting).await, all.journey.binding_of("dana", "db").await], ["WITHDRAWN", "CLOSED"], "{user}");
+        assert_eq!(all.ordered(json!({ "action": "resume", "partition": "default" })).await["outcome"], "done");
+        journey = all.journey;
+    }
 }

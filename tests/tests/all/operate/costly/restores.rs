@@ -14,7 +14,7 @@ use crate::values::costly::incidents::{shop, text};
 use crate::values::{SHOP, job};
 
 /// Another database with the same rows.
-async fn backup(world: &World) -> World {
+pub async fn backup(world: &World) -> World {
     let copy = World::empty().await;
     let source = world.scalar::<String>("SELECT DATABASE()", ()).await;
     let listed = "SELECT table_name, column_name FROM information_schema.columns \
@@ -31,7 +31,7 @@ async fn backup(world: &World) -> World {
 }
 
 /// The same repository with another database. Returns the former database too, so that no other test takes it.
-fn with_database(journey: Journey, world: World) -> (Journey, World) {
+pub fn with_database(journey: Journey, world: World) -> (Journey, World) {
     let relay = Relay { store: world.store(), ..journey.relay.clone() };
     (Journey { world, relay, forge: journey.forge, published: journey.published }, journey.world)
 }
@@ -63,7 +63,7 @@ async fn restore(journey: Journey, copy: World) -> Journey {
     journey
 }
 
-async fn land(journey: &Journey, request: model::request::Request) -> model::ids::OperationId {
+pub async fn land(journey: &Journey, request: model::request::Request) -> model::ids::OperationId {
     let operation = journey.world.admitted(request).await;
     finish(journey).await;
     assert_eq!(journey.status_of(&operation).await, "MERGED");

@@ -287,6 +287,7 @@ impl Scene<'_> {
             granted_by,
             operation: OperationId::new(),
             by_hand: None,
+            is_revoked: false,
         };
         let partition = partition_key(&format!("p{}", self.number));
         let transaction = EndAbsent {

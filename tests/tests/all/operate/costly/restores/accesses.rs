@@ -5,7 +5,9 @@ use std::time::Duration;
 use local::gitlab::{PipelinePlan, SquashOption};
 use model::moment::Moment;
 use model::request::Request;
+use model::state::HandChange;
 use shared::read::access::access_list::{AccessFilter, When, accesses};
+use shared::read::access::recorded;
 use shared::read::view::Page;
 
 use super::*;
@@ -77,7 +79,7 @@ async fn lost_grants_expire_and_the_past_has_them_from_their_commits() {
 }
 
 #[tokio::test]
-async fn a_trailer_makes_no_access_longer_and_brings_back_no_role_that_a_person_has_taken() {
+async fn a_trailer_extends_no_access_and_returns_no_role_that_a_person_has_taken() {
     let journey = team().await;
     land(&journey, reader_until("kim", "2097-01-01T00:00:00Z")).await;
     let copy = backup(&journey.world).await;
@@ -113,11 +115,10 @@ async fn a_grant_that_waits_in_the_backup_does_not_undo_a_lost_revoke() {
 }
 
 #[tokio::test]
-async fn doctor_and_resume_name_a_grant_whose_trailers_a_squash_has_dropped() {
+async fn a_squash_without_trailers_alone_pauses_and_keeps_its_expiry() {
     let journey = team().await;
     land(&journey, with_role("lee", "core", "reader")).await;
     let copy = backup(&journey.world).await;
-    land(&journey, with_role("kim", "core", "reader")).await;
 
     journey.forge.set_pipeline(PipelinePlan::pass(Duration::from_secs(3_600)));
     journey.world.admitted(admin_for_a_time("omar")).await;
@@ -125,22 +126,38 @@ async fn doctor_and_resume_name_a_grant_whose_trailers_a_squash_has_dropped() {
     journey.forge.set_knobs(|knobs| knobs.project.squash_option = SquashOption::Always);
     let iid = journey.forge.merge_requests().last().expect("a merge request").iid;
     assert!(journey.forge.merge_as(iid, "dora").await.expect("an answer"));
-    let squash = journey.forge.git(&["rev-parse", "main"]).expect("a commit");
+    assert!(!last_message(&journey).contains("Muster-Batch"));
+    journey.sweep().await;
+    assert_eq!(pauses(&journey).await, 0, "this database knows the batch");
 
     let journey = restore(journey, copy).await;
-    let named = format!("commit {} gave omar access to core", squash.trim());
+    assert_eq!(lost(&journey).await.len(), 1);
+    assert_eq!((resume(&journey).await, expiry_of(&journey, "omar").await), (Vec::new(), Moment::parse(END).ok()));
+}
+
+#[tokio::test]
+async fn doctor_and_resume_name_a_grant_whose_seal_is_wrong() {
+    let journey = team().await;
+    journey.sweep().await;
+    let copy = backup(&journey.world).await;
+    copy.sql("REPLACE INTO seal_key (id, secret) VALUES (1, 'other')", ()).await;
+    land(&journey, admin_for_a_time("omar")).await;
+    let commit = journey.forge.git(&["rev-parse", "main"]).expect("a commit");
+
+    let journey = restore(journey, copy).await;
     let examined = lost(&journey).await;
-    assert!(examined.len() == 2 && examined[1].starts_with(&named), "{examined:?}");
+    let named = format!("commit {} gave omar access to core, which now does not expire", commit.trim());
+    assert!(examined.len() == 3 && examined[1].starts_with(&named) && examined[2].contains("their seal is wrong"), "{examined:?}");
     assert_eq!(resume(&journey).await, examined[1..]);
 }
 
 #[tokio::test]
-async fn an_expiry_is_recorded_or_named_if_the_backup_has_an_open_batch_for_its_access() {
+async fn resume_sets_an_expiry_after_the_open_batch_of_the_backup_has_ended() {
     let journey = team().await;
     journey.sweep().await;
     journey.forge.set_pipeline(PipelinePlan::pass(Duration::from_secs(3_600)));
     journey.world.admitted(with_role("kim", "core", "reader")).await;
-    journey.claimed().await;
+    let batch = journey.claimed().await;
     let copy = backup(&journey.world).await;
     journey.forge.set_pipeline(PipelinePlan::pass(Duration::from_millis(50)));
     let iid = journey.forge.merge_requests()[0].iid;
@@ -150,10 +167,34 @@ async fn an_expiry_is_recorded_or_named_if_the_backup_has_an_open_batch_for_its_
 
     let journey = with_database(journey, copy).0;
     pipeline::branch::follow_all(&journey.relay).await;
-    finish(&journey).await;
+    let refused = order(&journey, "resume", json!({ "partition": "default" })).await;
+    assert!(refused["outcome"] == "refused" && refused.to_string().contains("the lost expiry of kim on core"), "{refused}");
+
+    journey.settle_until(batch, pipeline::settlement::Progress::Succeeded).await;
     let named = resume(&journey).await;
-    let is_named = named.iter().any(|gap| gap.contains("gave kim access to core until 2098-01-01"));
-    assert!(is_named || expiry_of(&journey, "kim").await == Moment::parse(END).ok(), "{named:?}");
+    assert!(named.iter().any(|gap| gap.contains("gave kim access to core until 2098-01-01")), "{named:?}");
+    assert_eq!(expiry_of(&journey, "kim").await, Moment::parse(END).ok());
+    expire_all(&journey).await;
+    assert!(!file(&journey, CORE).contains("kim"), "{}", file(&journey, CORE));
+    journey.world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn a_new_revoke_yields_to_a_lost_one_unless_the_entry_is_back() {
+    let journey = team().await;
+    let copy = backup(&journey.world).await;
+    land(&journey, revoke("dana", "core")).await;
+    land(&journey, revoke("omar", "core")).await;
+    land(&journey, with_role("omar", "core", "reader")).await;
+    let restored_at = now(&journey).await;
+    let (needless, needed) = (copy.admitted(revoke("dana", "core")).await, copy.admitted(revoke("omar", "core")).await);
+
+    let journey = restore(journey, copy).await;
+    assert_eq!(listed_at(&journey, restored_at).await, ["ben", "omar"]);
+    let named = resume(&journey).await;
+    assert!(named.len() == 2 && named.iter().all(|gap| gap.contains("changed the access of omar to core")), "{named:?}");
+    finish(&journey).await;
+    assert_eq!([journey.status_of(&needless).await, journey.status_of(&needed).await], ["WITHDRAWN", "MERGED"]);
     journey.world.assert_invariants().await;
 }
 
@@ -169,4 +210,21 @@ async fn an_offboard_during_the_reading_keeps_the_time_of_a_lost_revoke() {
     journey.forge.clear_faults();
     order(&journey, "offboard", json!({ "subject_id": "dana" })).await;
     assert_eq!(listed_at(&journey, restored_at).await, ["ben", "omar"]);
+}
+
+#[tokio::test]
+async fn an_entry_returns_after_a_lost_revoke_only_if_a_person_adds_it() {
+    let journey = team().await;
+    let copy = backup(&journey.world).await;
+    land(&journey, revoke("dana", "core")).await;
+    land(&journey, revoke("omar", "core")).await;
+    land(&journey, with_role("omar", "core", "reader")).await;
+
+    let journey = restore(journey, copy).await;
+    assert_eq!(resume(&journey).await, [""; 0]);
+    push(&journey, &[(CORE, "reader: [dana, omar]\nadmin: [ben]\n")]).await;
+    journey.sweep().await;
+    let returned = recorded::unconfirmed(&journey.relay.store, HandChange::Returned).await.expect("an answer");
+    assert_eq!(Vec::from_iter(returned.iter().map(|access| access.row.subject_id.as_str())), ["dana"]);
+    journey.world.assert_invariants().await;
 }

@@ -64,21 +64,26 @@ async fn a_lost_rollback_holds_its_key_and_the_history_has_the_version_between()
 }
 
 #[tokio::test]
-async fn a_released_hold_returns_only_if_no_later_commit_of_muster_has_changed_its_key() {
+async fn each_hold_stays_and_is_named_if_a_later_commit_of_muster_has_its_key() {
     let journey = shop().await;
-    let known = land(&journey, hold(&[("tag", "v39")])).await;
-    let copy = backup(&journey.world).await;
-    release(&journey, known).await;
-    deploy(&journey, 42).await;
     let passed = land(&journey, hold(&[("tag", "v39")])).await;
-    let kept = land(&journey, hold(&[("replicas", "two")])).await;
-    release(&journey, passed).await;
-    release(&journey, kept.clone()).await;
+    let replaced = land(&journey, hold(&[("replicas", "two")])).await;
+    let copy = backup(&journey.world).await;
+    release(&journey, passed.clone()).await;
+    deploy(&journey, 42).await;
     land(&journey, by_person(&[("tag", "v43")])).await;
-    push(&journey, &[(SHOP, &text("v43", "three"))]).await;
+    release(&journey, replaced.clone()).await;
+    let new = land(&journey, hold(&[("replicas", "three")])).await;
+    push(&journey, &[(SHOP, &text("v43", "four"))]).await;
 
     let journey = restore(journey, copy).await;
-    assert_eq!(holds(&journey).await, [kept]);
+    assert_eq!(holds(&journey).await.len(), 3);
+    let named: Vec<String> = lost(&journey).await.into_iter().filter(|gap| gap.contains("muster release")).collect();
+    assert!(named.len() == 2 && named[0].contains(passed.as_str()) && named[1].contains(replaced.as_str()), "{named:?}");
+
+    release(&journey, passed).await;
+    release(&journey, replaced).await;
+    assert_eq!((resume(&journey).await, holds(&journey).await), (Vec::new(), vec![new]));
     journey.world.assert_invariants().await;
 }
 

@@ -1,0 +1,32 @@
+//! Seals the expiries, holds and build numbers of a commit.
+//!
+//! A person who can push to the branch of a batch can amend its message. Without a seal, she could drop an expiry, or let an earlier role
+//! return.
+
+use hmac::{Hmac, KeyInit, Mac};
+use model::ids::ClaimToken;
+use model::message::restrictions::{Restrictions, SEAL};
+use sha2::Sha256;
+
+const SEAL_BYTES: usize = 16;
+
+/// The trailers and their seal, each with the end of its line.
+pub fn sealed(restrictions: &Restrictions, token: ClaimToken, key: &str) -> String {
+    let trailers = restrictions.to_trailers();
+    // Not all restrictions may fit, so the seal covers what a reader gets.
+    let seal = seal_line(&Restrictions::of_message(&trailers), token, key);
+    format!("{trailers}{seal}\n")
+}
+
+/// The restrictions in a message, if they are those that Muster has sealed for this batch.
+pub fn verified(message: &str, token: ClaimToken, key: &str) -> Option<Restrictions> {
+    let restrictions = Restrictions::of_message(message);
+    let seal = seal_line(&restrictions, token, key);
+    message.lines().any(|line| line.trim_end() == seal).then_some(restrictions)
+}
+
+fn seal_line(restrictions: &Restrictions, token: ClaimToken, key: &str) -> String {
+    let Ok(mac) = Hmac::<Sha256>::new_from_slice(key.as_bytes()) else { unreachable!("HMAC takes a key of any length") };
+    let hash = mac.chain_update(token.0).chain_update(restrictions.to_trailers()).finalize().into_bytes();
+    format!("{SEAL}: {}", hex::encode(&hash[..SEAL_BYTES]))
+}
