@@ -1,21 +1,19 @@
 //! Reads the folders of a chart: the copies of dependencies in `charts/`, and `templates/`.
 
+mod templates;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::doubts::{Doubt, Doubts};
 use deploys::charts::{self, Dependency};
 use deploys::doubts::FollowedChart;
 use deploys::inheritance::Texts;
-use futures_util::future::try_join_all;
 use model::files::Kind;
 use model::paths::{file_name, is_generated};
 
 use crate::contents::{at_paths, file_ids, texts};
 use crate::forge::{At, Depth, FolderEntry, ForgeResult};
-
-/// Of a chart with more templates, Muster reads none.
-const TEMPLATES_MAX: usize = 200;
-const FOLDERS_AT_ONCE: usize = 4;
+pub use templates::read_templates;
 
 /// A `Chart.yaml` whose dependencies get new versions.
 pub struct ChartChange<'c> {
@@ -26,27 +24,29 @@ pub struct ChartChange<'c> {
     pub generated_paths: &'c [String],
 }
 
-/// Why Helm would use another version, by the path of the chart. A chart without such a folder costs no call of its own.
+/// Why Helm would use another version, for each change. A chart without such a folder costs no call of its own.
 /// `edited` has the texts after the change, which may also edit an unpacked copy.
 ///
 /// # Errors
 /// The forge did not answer.
-pub async fn other_copies(at: At<'_>, changes: &[ChartChange<'_>], edited: &Texts) -> ForgeResult<BTreeMap<String, Doubts>> {
+pub async fn other_copies(at: At<'_>, changes: &[ChartChange<'_>], edited: &Texts) -> ForgeResult<Vec<Doubts>> {
     let folders: Vec<String> = changes.iter().map(|change| charts::folder_of_copies(change.path)).collect();
     let existing = at_paths(at, &folders).await?;
 
-    let mut doubts = BTreeMap::<String, Doubts>::new();
-    for (change, folder) in changes.iter().zip(&folders) {
-        if existing.get(folder).is_none_or(|found| found.kind != Kind::Folder) {
-            continue;
-        }
-        let mut entries = at.forge.list_folder(at.project, at.commit, folder, Depth::One).await?;
+    let mut listed = BTreeMap::new();
+    for (folder, _) in existing.iter().filter(|(_, found)| found.kind == Kind::Folder) {
+        listed.insert(folder, at.forge.list_folder(at.project, at.commit, folder, Depth::One).await?);
+    }
+
+    let mut doubts = vec![Doubts::new(); changes.len()];
+    for ((change, folder), own) in changes.iter().zip(&folders).zip(&mut doubts) {
+        let Some(mut entries) = listed.get(folder).cloned() else { continue };
         entries.retain(|entry| !is_generated(&entry.path, change.generated_paths));
 
         let all = charts::dependencies(&change.after);
         for dependency in charts::new_versions(change.before, &change.after) {
             let copies = versions_among(at, &entries, &dependency, edited).await?;
-            doubts.entry(change.path.to_owned()).or_default().extend(dependency.other_copy(change.path, &all, &copies));
+            own.extend(dependency.other_copy(change.path, &all, &copies));
         }
     }
     Ok(doubts)
@@ -71,30 +71,7 @@ async fn versions_among(at: At<'_>, entries: &[FolderEntry], dependency: &Depend
 /// # Errors
 /// The forge did not answer.
 pub async fn other_defaults(at: At<'_>, tags: &BTreeSet<FollowedChart>) -> ForgeResult<BTreeMap<FollowedChart, Doubt>> {
-    let folders = Vec::from_iter(tags.iter().map(FollowedChart::folder).collect::<BTreeSet<_>>());
-    let mut listed = BTreeMap::new();
-    for some in folders.chunks(FOLDERS_AT_ONCE) {
-        let lists: Vec<_> = some.iter().map(|folder| templates_in(at, folder)).collect();
-        listed.extend(some.iter().zip(try_join_all(lists).await?));
-    }
-
-    // Many charts have the same templates.
-    let paths: BTreeMap<&String, &String> = listed.values().flatten().map(|entry| (&entry.blob_id, &entry.path)).collect();
-    let files: Vec<(String, String)> = paths.iter().map(|(id, path)| ((*path).clone(), (*id).clone())).collect();
-    let read = texts(at, &files).await?;
-    let by_id: BTreeMap<&String, &str> = files.iter().zip(&read).filter_map(|((_, id), text)| Some((id, text.as_deref().ok()?))).collect();
-
-    let mut doubts = BTreeMap::new();
-    for tag in tags {
-        let templates: Vec<&str> = listed[&tag.folder()].iter().filter_map(|entry| by_id.get(&entry.blob_id).copied()).collect();
-        doubts.extend(tag.doubt(&templates).map(|doubt| (tag.clone(), doubt)));
-    }
-    Ok(doubts)
-}
-
-/// Helm only prints `NOTES.txt`.
-async fn templates_in(at: At<'_>, folder: &str) -> ForgeResult<Vec<FolderEntry>> {
-    let mut entries = at.forge.list_folder(at.project, at.commit, folder, Depth::All).await?;
-    entries.retain(|entry| entry.kind == Kind::File && file_name(&entry.path) != "NOTES.txt");
-    Ok(if entries.len() > TEMPLATES_MAX { Vec::new() } else { entries })
+    let charts = tags.iter().map(|tag| tag.chart.clone()).collect();
+    let templates = read_templates(at, &charts, &BTreeMap::new()).await?;
+    Ok(tags.iter().filter_map(|tag| Some((tag.clone(), tag.doubt(templates.get(&tag.chart))?))).collect())
 }

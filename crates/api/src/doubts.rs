@@ -40,7 +40,7 @@ pub enum Code {
     NotCompared,
     /// Helm takes the `appVersion` of a chart that Muster does not know, or the templates of the chart take another default.
     EmptyTag,
-    /// Flux does not read the key.
+    /// Flux or the chart does not read the key.
     IgnoredField,
     /// Each environment gets the key from a later file.
     Overridden,

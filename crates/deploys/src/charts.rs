@@ -12,7 +12,7 @@ use serde_json::Value;
 
 use crate::app_version;
 use crate::file_names::lock_of;
-use crate::layout::folder_of;
+use crate::layout::{folder_of, path_from};
 use crate::leaves::{item, keys_of, place_at, text_of};
 use crate::versions::is_range;
 
@@ -104,7 +104,10 @@ pub fn fits(lock: &str, chart: &str) -> bool {
 
 /// A doubt if Helm would refuse the lock of this chart.
 pub fn unfit_lock(path: &str, chart: &str, lock_text: &str) -> Option<Doubt> {
-    let lock = lock_of(path).filter(|_| !fits(lock_text, chart))?;
+    if fits(lock_text, chart) {
+        return None;
+    }
+    let lock = lock_of(path)?;
     Some(Code::ChartLock.because(format!(
         "{lock} would not fit the dependencies of {path}, so Helm would refuse the chart; \
          change both by a commit, or let a bot write the lock (`muster partition set --generated`)"
@@ -138,6 +141,33 @@ pub(crate) fn keys_of_lock(text: &str) -> Vec<Edit> {
 /// The folder from which Helm takes the dependencies of this `Chart.yaml`, without a final slash.
 pub fn folder_of_copies(chart: &str) -> String {
     format!("{}charts", folder_of(chart))
+}
+
+/// The folders and files that decide what the templates of a chart do. None has a final slash.
+pub struct Sources {
+    pub templates: String,
+    pub copies: String,
+    pub requirements: String,
+    /// The templates of each dependency that lies in the repository.
+    pub libraries: Vec<String>,
+}
+
+impl Sources {
+    pub fn of(chart: &str, text: &str) -> Self {
+        let folder = folder_of(chart);
+        let list = dependency_list(text);
+        let local = list.as_array().into_iter().flatten().filter_map(|item| item["repository"].as_str()?.strip_prefix("file://"));
+        Self {
+            templates: format!("{folder}templates"),
+            copies: folder_of_copies(chart),
+            requirements: format!("{folder}requirements.yaml"),
+            libraries: local.filter_map(|relative| path_from(chart, &format!("{relative}/templates"))).collect(),
+        }
+    }
+
+    pub fn paths(&self) -> Vec<&String> {
+        [&self.templates, &self.copies, &self.requirements].into_iter().chain(&self.libraries).collect()
+    }
 }
 
 /// The version of a chart whose folder has this `Chart.yaml`.

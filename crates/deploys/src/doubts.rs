@@ -1,6 +1,7 @@
 //! Finds the edits that would have no effect, or half an effect. A round and the plan of a promotion both ask here.
 
 mod environments;
+mod needed_files;
 pub(crate) mod patches;
 mod templates;
 mod uses;
@@ -20,7 +21,7 @@ use crate::leaves::{self, keys_of, name_of};
 use crate::markers::{MARKER, is_marked};
 use crate::outline::kustomize_image;
 pub use environments::Environments;
-pub use templates::FollowedChart;
+pub use templates::{FollowedChart, UnreadTags};
 pub(crate) use uses::Use;
 pub use uses::{is_of_one_service, other_uses};
 

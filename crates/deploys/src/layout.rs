@@ -99,6 +99,19 @@ pub(crate) fn folder_of(path: &str) -> &str {
     path.rfind('/').map_or("", |slash| &path[..=slash])
 }
 
+/// The path that this file means by a relative one. `None`: it lies outside the repository.
+pub(crate) fn path_from(file: &str, relative: &str) -> Option<String> {
+    let mut names: Vec<&str> = folder_of(file).split_terminator('/').collect();
+    for name in relative.split('/').filter(|name| !["", "."].contains(name)) {
+        if name == ".." {
+            names.pop()?;
+        } else {
+            names.push(name);
+        }
+    }
+    Some(names.join("/"))
+}
+
 /// The text with `*` in place of each of these names, if it stands there as a word.
 pub(crate) fn with_stars(text: &str, names: &[impl AsRef<str>]) -> String {
     let mut names: Vec<&str> = names.iter().map(AsRef::as_ref).collect();

@@ -27,4 +27,5 @@ pub mod rollback;
 pub mod services;
 pub mod summary;
 pub mod table;
+pub mod templates;
 pub mod versions;

@@ -13,10 +13,12 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::deployed::{Certainty, each_version};
+use crate::doubts::patches::Patch;
 use crate::file::File;
 use crate::file_names::{is_chart, is_kustomization};
-use crate::layout::{Declared, ServiceLayout, folder_of};
+use crate::layout::{Declared, ServiceLayout, path_from};
 use crate::leaves::Leaf;
+use crate::templates::Templates;
 use crate::versions::whole_value;
 use crate::{app_version, charts};
 
@@ -40,6 +42,12 @@ pub struct Outline {
     /// Of a chart: the keys below which its values are those of other charts.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) subcharts: Vec<String>,
+    /// Of a chart. They come from other files, so [`Self::of`] leaves them out.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub templates: Option<Templates>,
+    /// Of a kustomization.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) patches: Vec<Patch>,
     #[serde(skip)]
     positions: Positions,
 }
@@ -113,6 +121,7 @@ impl Outline {
         if is_kustomization(file.path) {
             outline.new_names = new_names(documents);
             outline.bases = bases(file.path, documents);
+            outline.patches = Patch::all_of(file.path, documents);
         }
         outline
     }
@@ -145,17 +154,7 @@ impl Outline {
 /// Only the folders outside its own one. So it has no address, which may contain a password.
 fn bases(path: &str, kustomization: &[Value]) -> Vec<String> {
     let lists = kustomization.iter().flat_map(|document| ["resources", "bases"].map(|key| document[key].as_array())).flatten();
-    let absolute = |relative: &str| {
-        let mut names: Vec<&str> = folder_of(path).split_terminator('/').collect();
-        for name in relative.split('/').filter(|name| !["", "."].contains(name)) {
-            if name == ".." {
-                names.pop()?;
-            } else {
-                names.push(name);
-            }
-        }
-        Some(names.join("/") + "/")
-    };
+    let absolute = |relative: &str| Some(path_from(path, relative)? + "/");
     lists.flatten().filter_map(Value::as_str).filter(|text| text.starts_with("..")).filter_map(absolute).collect()
 }
 

@@ -111,7 +111,7 @@ async fn options_remotes_and_files_choose_the_repository() {
     two.inside(&format!("{set} -R team/gitops"), 2, "--repo takes acme/access or acme/team/gitops").await;
     two.inside(&format!("{set} -R {SECOND} --target default"), 2, "belongs to acme/team/gitops").await;
     two.inside(&format!("{set} --target typo"), 2, "is new, and would belong to acme/team/gitops").await;
-    two.inside("set docs/absent.yaml tag=v2 --dry-run", 0, "lacks docs/absent.yaml, so the command is for acme/team/gitops").await;
+    two.inside("set docs/absent.yaml tag=v2 --dry-run", 2, "lacks docs/absent.yaml, so the command is for acme/team/gitops").await;
     two.chooses("set own/absent.yaml tag=v2 --create", SECOND).await;
     two.inside("set apps/absent.yaml tag=v2", 2, "two repositories take that path").await;
     two.inside("submit --delete apps/absent.yaml", 2, "two repositories take that path").await;
@@ -119,7 +119,7 @@ async fn options_remotes_and_files_choose_the_repository() {
     let trace = root.join(".git/trace");
     let mut traced = muster(&["--url", &two.server.url, "set", "docs/absent.yaml", "tag=v2", "--dry-run"]);
     traced.current_dir(root).env("GIT_TRACE", &trace);
-    assert_eq!(run(traced).await.code, Some(0));
+    assert_eq!(run(traced).await.code, Some(2));
     assert_eq!(std::fs::read_to_string(trace).expect("Git has run").matches("git remote --verbose").count(), 1);
 
     git(root, &["worktree", "add", "-b", "release", "tree"]);

@@ -65,7 +65,9 @@ impl Found<'_> {
             work.push(self.row(WorkKind::AllFiles, BEHIND_LINE, moved.head, moved.head));
         }
 
-        work.extend(self.files(self.files_out_of_order(store).await?));
+        let mut files = self.files_out_of_order(store).await?;
+        files.extend(self.templates_of_batches(store).await?);
+        work.extend(self.files(files));
         Ok(work)
     }
 
@@ -118,6 +120,16 @@ impl Found<'_> {
             }
         }
         Ok(passed)
+    }
+
+    /// The outline of a chart rests on its templates, and a batch does not record what they do.
+    async fn templates_of_batches(&self, store: &Store) -> Result<Vec<String>, StoreError> {
+        let mut files = Vec::new();
+        for batch in self.recent.iter().filter(|batch| batch.merge_sha.is_some() && batch.ended_at >= Some(self.position.read_at)) {
+            files.extend(current::files_of_batch(store, batch.id).await?);
+        }
+        files.retain(|path| path.split('/').any(|folder| folder == "templates"));
+        Ok(files)
     }
 
     /// A commit that was found before the merge of a batch can follow that batch in the history.

@@ -62,13 +62,17 @@ impl Relay {
     /// Only if the database did not answer.
     pub async fn prepare_round(&self, partition: &PartitionKey, deadline: Instant) -> Result<bool, StoreError> {
         let has_sent = self.send_replaced_again(partition, deadline).await?;
-        let has_holds = !self.waiting_holds(partition).await?.is_empty();
-        if has_holds {
+        let holds = marks::holds(&self.store).await?;
+        let has_own = |stage: Stage| holds.iter().any(|hold| hold.partition_key == *partition && hold.stage() == stage);
+        let has_holds = has_own(Stage::Waiting);
+        // A round can take a hold that has begun after its own preparation.
+        if has_holds || has_own(Stage::InBatch) {
             Box::pin(promotions::end_all_rolled_back(&self.store)).await?;
             Box::pin(self.stop_siblings(partition, deadline)).await?;
         }
         let Some(active) = corrections::active(&self.store, partition).await? else { return Ok(has_sent || has_holds) };
-        let has_stopped = (has_holds || active.has_withdrawn_member) && self.gives_way(partition, active.id).await?;
+        // Such a hold may also have merged already, in any partition.
+        let has_stopped = (!holds.is_empty() || active.has_withdrawn_member) && self.gives_way(partition, active.id).await?;
         // The settlement reads the reviews again before it decides.
         let may_be_replaced = active.step == BatchStep::WaitsForApproval && self.has_newer_values(active.id).await?;
         if has_stopped || may_be_replaced {

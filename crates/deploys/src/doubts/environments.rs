@@ -1,31 +1,35 @@
 //! Finds the doubts that only the other files of a declared environment show.
 //!
-//! The sender of a change may not be allowed to read these files. So a doubt has none of their paths, keys and values.
+//! The sender of a change may not be allowed to read these files. Then a doubt has none of their paths, keys and values.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::doubts::{Code, Doubt, Doubts};
 use edits::images::KeyKind;
-use edits::{Action, Step};
+use edits::{Action, Edit, Step};
 use model::decide::values::Kept;
 use model::decide::values::stages::without_region;
+use model::paths::SERVICES_FILE;
 use model::request::{ChangedPlace, FileEdit};
 use model::secrets::Patterns;
 use places::Places;
 
 use super::patches::WidePatch;
+use super::templates::{chart_ignores, is_unread, unread_tag};
 use super::uses::{left_behind, stages_in};
-use super::{ignored_field, may_be_ignored, object_at};
+use super::{ignored_field, object_at};
 use crate::app_version::is_empty;
 use crate::file::{File, Files};
 use crate::file_names::is_kustomization;
 use crate::inheritance::{Readers, Texts};
 use crate::layout::Chain;
 use crate::leaves::{keys_of, name_of};
-use crate::outline::kustomize_image;
 use crate::promotion::image_at;
-use crate::table::{Cell, Line, Table, slot_of};
+use crate::table::{Cell, Key, KeysByFile, Line, Table, slot_of};
 use crate::versions::{whole_value, without_name};
+
+/// A shorter value of a key `sha` is a commit.
+const DIGEST_LENGTH: usize = 64;
 
 /// The environments that read the files of some changes.
 pub struct Environments<'e> {
@@ -39,14 +43,15 @@ struct State<'v> {
     files: Files<'v>,
     /// The positions of the lines that have a key of each file.
     lines: BTreeMap<String, BTreeSet<usize>>,
+    keys: KeysByFile,
 }
 
-fn chains_with<'t>(table: &'t Table, path: &str) -> Vec<&'t Chain> {
+pub(super) fn chains_with<'t>(table: &'t Table, path: &str) -> Vec<&'t Chain> {
     table.parts.iter().flat_map(|part| &part.chains).filter(|chain| chain.is_present && chain.position(path).is_some()).collect()
 }
 
 /// `None`: the cell has no tag of an image.
-fn tag_of(table: &Table, cell: &Cell) -> Option<String> {
+pub(super) fn tag_of(table: &Table, cell: &Cell) -> Option<String> {
     let written = table.written_key(cell);
     let value = &table.key(cell).value;
     let is_tag = matches!(KeyKind::of_place(&written.place.as_ref()?.at), KeyKind::Tag | KeyKind::Image);
@@ -56,33 +61,28 @@ fn tag_of(table: &Table, cell: &Cell) -> Option<String> {
     Some(without_name(&written.name, &value.in_words()?).trim_start_matches(':').to_owned())
 }
 
-impl Readers {
-    /// Keeps only the files that could give these edits a doubt, as far as the database knows them.
-    /// So the usual change of an environment's last file needs no other file.
-    pub fn keep_files_for_doubts(&mut self, edits: &[&FileEdit]) {
-        let table = Table::new(self.known.clone());
-        let mut tags = BTreeSet::new();
-        let mut with_equal_tags = BTreeSet::<&String>::new();
-        for (line, cell) in table.lines.iter().flat_map(|line| line.cells.iter().map(move |cell| (line, cell))) {
-            if tag_of(&table, cell).is_some_and(|tag| !tags.insert((line.part, &line.service, &cell.environment, tag))) {
-                with_equal_tags.extend(&cell.chain.files);
-            }
-        }
-
-        let exists = |path: &String| table.known.outlines.contains_key(path);
-        let mut wanted = BTreeSet::<&String>::new();
-        for FileEdit { path, edit } in edits.iter().filter(|file| matches!(file.edit.action, Action::Set(_))) {
-            let chains = chains_with(&table, path);
-            let has_later_files = chains.iter().all(|chain| chain.after(path).iter().any(exists));
-            let may_meet_patch =
-                kustomize_image(edit).is_none() && chains.iter().flat_map(|chain| &chain.files).any(|file| is_kustomization(file));
-            let is_unclear_version = KeyKind::of_place(&edit.at).selects_release() && (may_meet_patch || with_equal_tags.contains(path));
-            if has_later_files || is_unclear_version || may_be_ignored(edit) {
-                wanted.extend(chains.into_iter().flat_map(Chain::paths));
-            }
-        }
-        self.paths.retain(|path| wanted.contains(path));
+/// Whether its value is the digest of an image.
+pub(super) fn is_digest(key: &Key) -> bool {
+    let Kept::Value(value) = &key.value else { return false };
+    let length = value.as_str().map_or(0, str::len);
+    match KeyKind::of(&key.name) {
+        KeyKind::Digest => length > 0,
+        KeyKind::Sha => length >= DIGEST_LENGTH,
+        _ => false,
     }
+}
+
+/// Whether the edit writes the digest beside this tag. Then its sender knows that digest.
+pub(super) fn sets_digest(digest: &FileEdit, tag: &FileEdit) -> bool {
+    digest.path == tag.path && edits::belong_together(&digest.edit, &tag.edit)
+}
+
+/// For a sender who may not read the file with the cause. All causes have this one sentence.
+fn unexplained(FileEdit { path, edit }: &FileEdit) -> Doubt {
+    Code::NotCompared.because(format!(
+        "no environment would get {} for sure; a person who may read all files of the service sees the cause with --dry-run",
+        ChangedPlace(Some(edit)).in_words(path)
+    ))
 }
 
 impl<'v> State<'v> {
@@ -95,7 +95,7 @@ impl<'v> State<'v> {
                 lines.entry(table.known.keys[*key].path.clone()).or_default().insert(position);
             }
         }
-        Self { table, files, lines }
+        Self { keys: table.keys_by_file(), table, files, lines }
     }
 
     fn file(&self, path: &str) -> Option<&File<'v>> {
@@ -123,23 +123,34 @@ impl<'e> Environments<'e> {
         Self { before, after }
     }
 
-    /// The doubts about the edits of one change.
-    pub fn doubts(&self, edits: &[FileEdit]) -> Doubts {
-        let mut doubts = Doubts::new();
-        for file in edits.iter().filter(|file| matches!(file.edit.action, Action::Set(_)) && self.after.file(&file.path).is_some()) {
-            let chains = chains_with(&self.after.table, &file.path);
-            if chains.is_empty() {
-                continue;
-            }
+    /// The doubts about the edits of one change. `may_read` says which files its sender may read.
+    pub fn doubts(&self, edits: &[FileEdit], may_read: &dyn Fn(&str) -> bool) -> Doubts {
+        let mut doubts = self.of_rollback(edits);
+        for (file, chains) in self.with_chains(edits) {
+            doubts.extend(self.overridden(file, edits, &chains, may_read));
+            doubts.extend(self.without_effect(file, &chains, may_read));
+            doubts.extend(self.pinned(file, edits, &chains));
+            doubts.extend(chains.iter().filter_map(|chain| self.other_uses(file, chain)));
+        }
+        doubts
+    }
 
+    /// A rollback has fewer doubts, because its round compares what each environment gets with what it had.
+    pub fn of_rollback(&self, edits: &[FileEdit]) -> Doubts {
+        let mut doubts = Doubts::new();
+        for (file, chains) in self.with_chains(edits) {
             doubts.extend(self.ignored(file, &chains));
-            doubts.extend(self.overridden(file, edits, &chains));
             for chain in chains {
                 doubts.extend(WidePatch::among(&chain.files, &self.before.files).iter().filter_map(|patch| patch.doubt_of(file)));
-                doubts.extend(self.other_uses(file, chain));
             }
         }
         doubts
+    }
+
+    /// Each edit that sets a value, with the environments that read its file.
+    fn with_chains<'f>(&self, edits: &'f [FileEdit]) -> Vec<(&'f FileEdit, Vec<&Chain>)> {
+        let setting = edits.iter().filter(|file| matches!(file.edit.action, Action::Set(_)) && self.after.file(&file.path).is_some());
+        setting.map(|file| (file, chains_with(&self.after.table, &file.path))).filter(|(_, chains)| !chains.is_empty()).collect()
     }
 
     /// A doubt if Flux ignores the value in each environment.
@@ -153,8 +164,64 @@ impl<'e> Environments<'e> {
         doubt
     }
 
+    /// A doubt if no template reads the tag, or if a patch that the layout lacks may override it in each environment.
+    fn without_effect(&self, file: &FileEdit, chains: &[&Chain], may_read: &dyn Fn(&str) -> bool) -> Option<Doubt> {
+        let table = &self.after.table;
+        if is_unread(table, chains, &file.path, &file.edit) {
+            let is_explained = chains.iter().filter_map(|chain| chain.chart.as_deref()).all(may_read);
+            return Some(if is_explained { unread_tag(&file.path, &file.edit) } else { unexplained(file) });
+        }
+        if self.after.keys.is_empty() {
+            return None;
+        }
+
+        let mut patches = BTreeSet::new();
+        for chain in chains {
+            let Some(cell) = self.cell_won_by(file, chain) else { continue };
+            patches.insert(table.patch_over(cell, &self.after.keys).filter(|patch| !chain.reads(&patch.file))?.file.as_str());
+        }
+        let patch = patches.first()?;
+        if !may_read(patch) {
+            return Some(unexplained(file));
+        }
+        let place = ChangedPlace(Some(&file.edit)).in_words(&file.path);
+        Some(Code::UnclearObject.because(format!("the patch {patch} may override {place}; list that patch in {SERVICES_FILE}")))
+    }
+
+    /// A doubt if each environment that gets a new tag by this edit keeps the digest of another file. The editor refuses that within one file.
+    fn pinned(&self, file: &FileEdit, all: &[FileEdit], chains: &[&Chain]) -> Option<Doubt> {
+        if KeyKind::of_place(&file.edit.at) != KeyKind::Tag || all.iter().any(|other| sets_digest(other, file)) {
+            return None;
+        }
+        let stays = |path: &str, place: &Edit| {
+            self.before.file(path).zip(self.after.file(path)).is_some_and(|(before, after)| before.value(place) == after.value(place))
+        };
+
+        let table = &self.after.table;
+        let is_pinned = |cell: &&Cell| {
+            let Some(digest) = cell.partner.as_ref().map(|layers| &table.known.keys[layers.winner]) else { return false };
+            let decides = |place: &Edit| stays(&digest.path, place) && !chart_ignores(table, &cell.chain, &digest.path, place);
+            is_digest(digest) && digest.place.as_ref().is_some_and(decides)
+        };
+        let cells = Vec::from_iter(chains.iter().filter_map(|chain| self.cell_won_by(file, chain)));
+        if cells.is_empty() || !cells.iter().all(is_pinned) || stays(&file.path, &file.edit) {
+            return None;
+        }
+        Some(Code::StaysBehind.because(format!(
+            "a digest pins the image of {}, so the old image would stay; set that digest too, or make it empty",
+            ChangedPlace(Some(&file.edit)).in_words(&file.path)
+        )))
+    }
+
+    fn cell_won_by(&self, file: &FileEdit, chain: &Chain) -> Option<&Cell> {
+        self.cell_with(file, chain).map(|(_, cell)| cell).filter(|cell| self.after.table.written_key(cell).path == file.path)
+    }
+
     /// A doubt if each environment gets the key from another file. A default that only some of them override is ordinary.
-    fn overridden(&self, file: &FileEdit, all: &[FileEdit], chains: &[&Chain]) -> Option<Doubt> {
+    ///
+    /// A setting counts only in a file that the sender may read. Otherwise it could try any key, and learn which ones that file has.
+    fn overridden(&self, file: &FileEdit, all: &[FileEdit], chains: &[&Chain], may_read: &dyn Fn(&str) -> bool) -> Option<Doubt> {
+        let reads_later_files = chains.iter().flat_map(|chain| chain.after(&file.path)).all(|path| may_read(path));
         let slot = slot_of(&file.edit);
         let is_set_too = |path: &str, its_slot: &str| all.iter().any(|other| other.path == path && slot_of(&other.edit) == its_slot);
         let is_overridden = |chain: &&Chain| match self.cell_with(file, chain) {
@@ -162,10 +229,13 @@ impl<'e> Environments<'e> {
                 let winner = self.after.table.written_key(cell);
                 winner.path != file.path && winner.place.as_ref().is_some_and(|place| !is_set_too(&winner.path, &slot_of(place)))
             }
-            _ => self.last_with_same_key(file, chain).is_some_and(|path| !is_set_too(path, &slot)),
+            _ => reads_later_files && self.last_with_same_key(file, chain).is_some_and(|path| !is_set_too(path, &slot)),
         };
         if !chains.iter().all(is_overridden) {
             return None;
+        }
+        if !reads_later_files {
+            return Some(unexplained(file));
         }
 
         let environments: BTreeSet<&str> = chains.iter().map(|chain| without_region(&chain.environment)).collect();

@@ -4,24 +4,84 @@ use std::collections::BTreeSet;
 
 use api::doubts::{Code, Doubt, Doubts};
 use edits::images::KeyKind;
-use edits::{Action, Step};
+use edits::{Action, Edit, Step};
 use model::request::FileEdit;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::deployed::each_version;
 use crate::file::{File, Files};
 use crate::file_names::is_kustomization;
-use crate::layout::folder_of;
+use crate::layout::{folder_of, path_from};
 use crate::leaves::name_of;
 use crate::outline::{is_set_by_kustomize, kustomize_image};
 use crate::table::slot_of;
+
+/// What the outline of a kustomization keeps of one patch.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Patch {
+    /// The kustomization itself, if that has the text.
+    pub file: String,
+    pub has_target: bool,
+    /// Its target names no single object.
+    pub is_wide: bool,
+    kind: Option<String>,
+    name: Option<String>,
+}
+
+impl Patch {
+    pub(crate) fn all_of(kustomization: &str, documents: &[Value]) -> Vec<Self> {
+        let lists = documents.iter().flat_map(|root| ["patches", "patchesJson6902", "patchesStrategicMerge"].map(|key| &root[key]));
+        lists.filter_map(Value::as_array).flatten().map(|item| Self::of(kustomization, item)).collect()
+    }
+
+    fn of(kustomization: &str, item: &Value) -> Self {
+        let relative = item["path"].as_str().or(item.as_str()).filter(|path| !path.contains(['\n', ':']));
+        let target = &item["target"];
+        let [kind, name] = ["kind", "name"].map(|key| target[key].as_str().filter(|text| is_plain_name(text)).map(str::to_owned));
+        Self {
+            file: relative.and_then(|path| path_from(kustomization, path)).unwrap_or_else(|| kustomization.to_owned()),
+            has_target: target.is_object(),
+            is_wide: target.is_object() && name.is_none(),
+            kind,
+            name,
+        }
+    }
+
+    /// `object` is `Kind/name`. Muster evaluates no selector and no regular expression. A base can add a prefix or a suffix to the name.
+    pub(crate) fn may_match(&self, object: &str) -> bool {
+        let (kind, name) = object.split_once('/').unwrap_or((object, ""));
+        self.kind.as_ref().is_none_or(|own| own == kind) && self.name.as_ref().is_none_or(|own| own.contains(name))
+    }
+}
+
+/// Whether a patch with the versions at these slots may override this place.
+pub(crate) fn may_override(versions: &BTreeSet<String>, place: &Edit) -> bool {
+    let has_position = |slot: &String| slot.split('.').any(|step| step.parse::<u32>().is_ok());
+    versions.contains(&slot_of(place)) || is_set_by_kustomize(place) && versions.iter().any(has_position)
+}
+
+/// Whether the environment may have objects in other files than these.
+fn has_unlisted_resources(layers: &[&File<'_>]) -> bool {
+    let is_listed = |resource: &str| {
+        layers
+            .iter()
+            .any(|file| file.path == resource || is_kustomization(file.path) && folder_of(file.path).trim_end_matches('/') == resource)
+    };
+    layers.iter().filter(|file| is_kustomization(file.path)).any(|file| {
+        let lists = file.documents().unwrap_or_default().iter().flat_map(|root| [&root["resources"], &root["bases"]]);
+        let mut resources = lists.filter_map(Value::as_array).flatten().filter_map(Value::as_str);
+        resources.any(|relative| !path_from(file.path, relative).is_some_and(|path| is_listed(&path)))
+    })
+}
 
 /// An item of `patches` that may match several objects of one environment.
 pub(crate) struct WidePatch<'w> {
     kustomization: &'w str,
     item: &'w Value,
-    /// `None`: the item has the text.
-    file: Option<String>,
+    patch: Patch,
+    /// The listed files have these objects. Otherwise an unlisted file may have more.
+    has_several_objects: bool,
     /// The slots of the versions that it sets.
     versions: BTreeSet<String>,
 }
@@ -35,43 +95,33 @@ impl<'w> WidePatch<'w> {
         for file in layers.iter().filter(|file| is_kustomization(file.path)) {
             let lists = file.documents().unwrap_or_default().iter().flat_map(|root| [&root["patches"], &root["patchesJson6902"]]);
             for item in lists.filter_map(Value::as_array).flatten() {
-                let own = item["path"].as_str().map(|name| format!("{}{}", folder_of(file.path), name.trim_start_matches("./")));
-                patches.push(Self { kustomization: file.path, item, file: own, versions: BTreeSet::new() });
+                let patch = Patch::of(file.path, item);
+                patches.push(Self { kustomization: file.path, item, patch, has_several_objects: false, versions: BTreeSet::new() });
             }
         }
-        if patches.iter().all(Self::names_its_object) {
+        if !patches.iter().any(|one| one.patch.is_wide) {
             return Vec::new();
         }
 
-        let resources = layers.iter().filter(|file| patches.iter().all(|patch| patch.file.as_deref() != Some(file.path)));
+        let resources = layers.iter().filter(|file| patches.iter().all(|one| one.patch.file != file.path));
         let objects: BTreeSet<String> = resources.flat_map(|file| file.documents().unwrap_or_default()).filter_map(name_of).collect();
-        patches.retain(|patch| !patch.names_its_object() && objects.iter().filter(|object| patch.may_match(object)).count() > 1);
+        for one in &mut patches {
+            one.has_several_objects = objects.iter().filter(|object| one.patch.may_match(object)).count() > 1;
+        }
+        let may_have_more = has_unlisted_resources(&layers);
+        patches.retain(|one| one.patch.is_wide && (one.has_several_objects || may_have_more));
 
-        for patch in &mut patches {
-            let in_file = layers.iter().find(|file| patch.file.as_deref() == Some(file.path)).map(|file| file.text);
-            patch.versions = slots_of_versions(in_file.or(patch.item["patch"].as_str()).unwrap_or_default());
+        for one in &mut patches {
+            let in_file = files.get(one.patch.file.as_str()).and_then(|file| file.as_ref().ok()).map(|file| file.text);
+            one.versions = slots_of_versions(one.item["patch"].as_str().or(in_file).unwrap_or_default());
         }
         patches
     }
 
-    fn names_its_object(&self) -> bool {
-        let target = &self.item["target"];
-        !target.is_object() || target["name"].as_str().is_some_and(is_plain_name)
-    }
-
-    /// Muster evaluates no selector and no regular expression.
-    fn may_match(&self, object: &str) -> bool {
-        let kind = self.item["target"]["kind"].as_str().filter(|kind| is_plain_name(kind));
-        kind.is_none_or(|kind| object.split('/').next() == Some(kind))
-    }
-
     fn contains(&self, FileEdit { path, edit }: &FileEdit) -> bool {
         let member = |key: &str| key.split('.').fold(self.item, |map, step| &map[step]);
-        match (&self.file, &edit.at[..]) {
-            (Some(file), _) => file == path,
-            (None, [_, Step::Item(pairs), ..]) => path == self.kustomization && pairs.iter().all(|(key, value)| member(key) == value),
-            (None, _) => false,
-        }
+        let is_own_item = matches!(&edit.at[..], [_, Step::Item(pairs), ..] if pairs.iter().all(|(key, value)| member(key) == value));
+        *path == self.patch.file && (path != self.kustomization || is_own_item)
     }
 
     /// A doubt if the edit gives the patch a version that it did not have, or sets a version that the patch may override.
@@ -83,10 +133,11 @@ impl<'w> WidePatch<'w> {
             return None;
         }
 
-        let has_slot = self.versions.contains(&slot_of(edit));
-        let has_position = |slot: &String| slot.split('.').any(|step| step.parse::<u32>().is_ok());
-        let may_override = has_slot || is_set_by_kustomize(edit) && self.versions.iter().any(has_position);
-        let is_unclear = if self.contains(file) { !has_slot } else { may_override };
+        let is_unclear = if self.contains(file) {
+            !self.versions.contains(&slot_of(edit))
+        } else {
+            self.has_several_objects && may_override(&self.versions, edit)
+        };
         is_unclear.then(|| doubt("of its environment"))
     }
 

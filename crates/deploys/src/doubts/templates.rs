@@ -1,28 +1,25 @@
-//! Decides whether the templates of a chart take `appVersion` for an empty tag. Only then is a tag with that version the same image.
+//! The doubts that the templates of a chart show: an empty tag that is not `appVersion`, and a tag that none of them reads.
+
+use std::collections::BTreeMap;
 
 use api::doubts::{Code, Doubt};
-use edits::Edit;
+use edits::images::KeyKind;
+use edits::{Action, Edit, Step};
+use model::paths::file_name;
+use model::request::{ChangedPlace, FileEdit};
 
-use crate::layout::folder_of;
-
-const KEY: &str = "KEY";
-const APP_VERSION: &str = ".Chart.AppVersion";
-
-/// The form of `helm create`, and those that mean the same. Each must be a whole expression, or the beginning of a pipeline.
-const IDIOMS: [&[&str]; 6] = [
-    &[KEY, "|", "default", APP_VERSION],
-    &[KEY, "|", "toString", "|", "default", APP_VERSION],
-    &["default", APP_VERSION, KEY],
-    &["or", KEY, APP_VERSION],
-    &["coalesce", KEY, APP_VERSION],
-    &["if", KEY, "}}", "{{", KEY, "}}", "{{", "else", "}}", "{{", APP_VERSION, "}}", "{{", "end"],
-];
+use crate::file_names::{is_chart, is_kustomization};
+use crate::layout::{Chain, folder_of};
+use crate::leaves::keys_of;
+use crate::table::Table;
+use crate::templates::{APP_VERSION, Templates};
+use crate::versions::whole_value;
 
 /// An empty tag that a command takes for the `appVersion` of its chart.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct FollowedChart {
     /// The path of its `Chart.yaml`.
-    chart: String,
+    pub chart: String,
     key: String,
 }
 
@@ -31,104 +28,74 @@ impl FollowedChart {
         Self { chart: chart.to_owned(), key: edits::place(&tag.at) }
     }
 
-    /// The folder with the templates, without a final slash.
-    pub fn folder(&self) -> String {
-        format!("{}templates", folder_of(&self.chart))
-    }
-
     /// A doubt unless the templates use the key, and only with `appVersion` as its default.
-    pub fn doubt(&self, templates: &[&str]) -> Option<Doubt> {
+    pub fn doubt(&self, templates: Option<&Templates>) -> Option<Doubt> {
         let Self { chart, key } = self;
-        let value = format!(".Values.{key}");
-        let words: Vec<&str> =
-            templates.iter().flat_map(|text| words_of(text)).map(|word| if word == value { KEY } else { word }).collect();
-
-        let uses = words.iter().filter(|word| **word == KEY).count();
-        let in_idioms: usize = (1..words.len()).map(|start| uses_in_idiom(words[start - 1], &words[start..])).sum();
-        (uses == 0 || in_idioms != uses).then(|| {
-            Code::EmptyTag.because(format!(
-                "an empty {key} may not stand for the appVersion of {chart}, because its templates do not use that key only as in \
-                 `{value} | default {APP_VERSION}`; give the version yourself with `muster set`"
-            ))
-        })
+        if templates.is_some_and(|templates| templates.takes_app_version(key)) {
+            return None;
+        }
+        Some(Code::EmptyTag.because(format!(
+            "an empty {key} may not stand for the appVersion of {chart}, because its templates do not use that key only as in \
+             `.Values.{key} | default {APP_VERSION}`; give the version yourself with `muster set`"
+        )))
     }
 }
 
-/// How often the key stands in the idiom with which `words` begin.
-fn uses_in_idiom(before: &str, words: &[&str]) -> usize {
-    let is_whole = |idiom: &[&str]| {
-        matches!(before, "{{" | "(" | ":=" | "=") && words.starts_with(idiom) && matches!(words.get(idiom.len()), Some(&("}}" | ")" | "|")))
-    };
-    IDIOMS.into_iter().find(|idiom| is_whole(idiom)).map_or(0, |idiom| idiom.iter().filter(|word| **word == KEY).count())
+/// Finds the tags that no chart reads. It asks the templates that the outlines of the table have.
+pub struct UnreadTags<'t> {
+    table: &'t Table,
+    /// By file.
+    chains: BTreeMap<&'t str, Vec<&'t Chain>>,
 }
 
-/// The words of all actions with their braces, and the texts between the actions.
-fn words_of(template: &str) -> Vec<&str> {
-    let mut words = Vec::new();
-    for (action, text) in template.split("{{").skip(1).filter_map(|rest| rest.split_once("}}")) {
-        let action = action.trim_matches('-').trim();
-        if action.starts_with("/*") {
-            continue;
+impl<'t> UnreadTags<'t> {
+    pub fn of(table: &'t Table) -> Self {
+        let mut chains = BTreeMap::<&str, Vec<&Chain>>::new();
+        for chain in table.parts.iter().flat_map(|part| &part.chains).filter(|chain| chain.is_present) {
+            chain.files.iter().for_each(|path| chains.entry(path).or_default().push(chain));
         }
-
-        words.push("{{");
-        for piece in action.split_whitespace().flat_map(|word| word.split_inclusive(['(', ')', '|'])) {
-            let name = piece.trim_end_matches(['(', ')', '|']);
-            // `$` is the top of the values, also inside `with` and `range`.
-            let own = [name.strip_prefix('$').filter(|rest| rest.starts_with('.')).unwrap_or(name), &piece[name.len()..]];
-            words.extend(own.into_iter().filter(|word| !word.is_empty()));
-            if let [.., "(", only, ")"] = words[..] {
-                words.truncate(words.len() - 3);
-                words.push(only);
-            }
-        }
-        words.push("}}");
-        words.extend(Some(text.trim()).filter(|text| !text.is_empty()));
+        Self { table, chains }
     }
-    words
+
+    pub fn doubt(&self, FileEdit { path, edit }: &FileEdit) -> Option<Doubt> {
+        is_unread(self.table, self.chains.get(path.as_str())?, path, edit).then(|| unread_tag(path, edit))
+    }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::FollowedChart;
+pub(super) fn unread_tag(path: &str, edit: &Edit) -> Doubt {
+    Code::IgnoredField.because(format!(
+        "no template of its chart reads {}, so the image would stay; set the key that the templates read",
+        ChangedPlace(Some(edit)).in_words(path)
+    ))
+}
 
-    fn has_doubt(templates: &[&str]) -> bool {
-        FollowedChart { chart: "Chart.yaml".to_owned(), key: "image.tag".to_owned() }.doubt(templates).is_some()
+/// Whether the edit sets a tag that the charts of all these environments ignore.
+pub(super) fn is_unread(table: &Table, chains: &[&Chain], path: &str, edit: &Edit) -> bool {
+    let sets_tag = matches!(edit.action, Action::Set(_)) && matches!(KeyKind::of_place(&edit.at), KeyKind::Tag | KeyKind::Image);
+    // A template may read a YAML alias of the key.
+    sets_tag && !edit.anchors && !chains.is_empty() && chains.iter().all(|chain| chart_ignores(table, chain, path, edit))
+}
+
+/// Whether Muster is sure that the file has values of the environment's chart, and that no template reads this one.
+pub(super) fn chart_ignores(table: &Table, chain: &Chain, path: &str, place: &Edit) -> bool {
+    let outlines = &table.known.outlines;
+    let Some((chart_path, chart)) = chain.chart.as_deref().and_then(|chart| outlines.get_key_value(chart)) else { return false };
+    let Some(templates) = &chart.templates else { return false };
+
+    let at = whole_value(&place.at);
+    let steps = keys_of(&at[..at.iter().take_while(|step| matches!(step, Step::Key(_))).count()]);
+    let Some((_, map)) = steps.split_last() else { return false };
+    let is_in_object = outlines.get(path).is_some_and(|file| file.all().any(|version| version.object.is_some()));
+    let is_in_text = keys_of(at).iter().any(|step| step.starts_with('|'));
+    if is_in_object || is_in_text || is_chart(path) || is_kustomization(path) {
+        return false;
     }
 
-    #[test]
-    fn the_default_of_helm_and_its_variants_are_no_doubt() {
-        let label = "version: {{ .Chart.AppVersion | quote }} {{/* .Values.image.tag wins */}}";
-        for image in [
-            r#"image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}""#,
-            "shop:{{- default $.Chart.AppVersion $.Values.image.tag -}}",
-            "shop:{{.Values.image.tag|default (.Chart.AppVersion)}}",
-            "{{ $tag := .Values.image.tag | default .Chart.AppVersion | toString }}",
-            r#"{{ printf "%s:%s" .Values.image.repository (or .Values.image.tag .Chart.AppVersion) }}"#,
-            "shop:{{ if .Values.image.tag }}{{ .Values.image.tag }}{{ else }}{{ .Chart.AppVersion }}{{ end }}",
-            // A tag gets this prefix too.
-            "shop:v{{ .Values.image.tag | default .Chart.AppVersion }}",
-        ] {
-            assert!(!has_doubt(&[label, image]), "{image}");
-        }
-    }
-
-    #[test]
-    fn each_other_use_of_the_tag_is_a_doubt() {
-        let usual = "{{ .Values.image.tag | default .Chart.AppVersion }}";
-        for image in [
-            "shop:v{{ .Chart.AppVersion }}",
-            "shop:{{ .Values.image.tag }}",
-            r#"shop:{{ .Values.image.tag | default (printf "v%s" .Chart.AppVersion) }}"#,
-            "shop:{{ .Values.image.tag | default .Values.release | default .Chart.AppVersion }}",
-            "shop:{{ .Values.release | default .Values.image.tag | default .Chart.AppVersion }}",
-            "shop:{{ coalesce .Values.image.tag .Values.release .Chart.AppVersion }}",
-            "shop:{{ if .Values.image.tag }}{{ .Values.image.tag }}{{ else }}v{{ .Chart.AppVersion }}{{ end }}",
-            "{{ .Values.job.image.tag | default .Chart.AppVersion }}",
-            r#"{{ include "common.image" . }}"#,
-        ] {
-            assert!(has_doubt(&[image]), "{image}");
-        }
-        assert!(has_doubt(&[]) && has_doubt(&[usual, r#"job:{{ .Values.image.tag | default "latest" }}"#]));
-    }
+    let folder = folder_of(chart_path);
+    let has_values = file_name(path).contains("values") || chain.files.contains(&format!("{folder}values.yaml"));
+    // A chart elsewhere in the folder of the service may only add some objects to a remote chart.
+    let is_its_chart = chain.files.iter().any(|file| folder_of(file) == folder) || !map.is_empty() && templates.may_read(map);
+    let renders_something = templates.has_files || !chart.subcharts.is_empty();
+    let is_of_subchart = chart.subcharts.iter().any(|name| name == steps[0]);
+    has_values && is_its_chart && renders_something && !is_of_subchart && !templates.may_read(&steps)
 }

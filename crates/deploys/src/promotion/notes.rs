@@ -69,6 +69,9 @@ pub(super) fn followed_charts(version: &Version, has_new_version: bool) -> Vec<F
         return Vec::new();
     }
 
-    let sides = [(source.as_ref(), &version.pair.from), (destination.as_ref().filter(|_| !has_new_version), &version.pair.to)];
-    sides.into_iter().filter_map(|(chart, tag)| Some(FollowedChart::new(&chart?.path, &tag.edit))).collect()
+    let mut sides = vec![(source, &version.pair.from)];
+    if !has_new_version {
+        sides.push((destination, &version.pair.to));
+    }
+    sides.into_iter().filter_map(|(chart, tag)| Some(FollowedChart::new(&chart.as_ref()?.path, &tag.edit))).collect()
 }

@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use api::promotions::State;
 use api::promotions::{PlanPromotion, PlannedRequest, PromotedService, Promotion};
 use api::values::NoValue;
+use deploys::doubts::UnreadTags;
 use deploys::file::{File, Files};
 use deploys::promotion::{self, Copied, Direction, Plan, Planner, Selection, Service};
 use deploys::services::UnclearName;
@@ -289,7 +290,12 @@ fn plans(
         if !needed.is_subset(paths) {
             return Ok(Planned::NeedsFiles(needed));
         }
-        Ok(Planned::Plans(Planner::new(table, files, order.direction(), open, order.anchors).plans(services)))
+        let mut plans = Planner::new(table, files, order.direction(), open, order.anchors).plans(services);
+        let unread_tags = UnreadTags::of(table);
+        for (_, plan) in &mut plans {
+            plan.doubts.extend(plan.edits.iter().filter_map(|file| unread_tags.doubt(file)));
+        }
+        Ok(Planned::Plans(plans))
     })
 }
 

@@ -3,7 +3,7 @@
 use api::doubts::{TriedChange, TryChange};
 use api::values::NoValue;
 use edits::Action;
-use model::decide::claim::render::{Members, render};
+use model::decide::claim::render::{Members, render_with_places};
 use model::ids::{OperationId, TargetKey};
 use model::request::{Change, keep_types};
 use model::rules::Identity;
@@ -36,10 +36,9 @@ pub async fn run(relay: &Relay, event: Event, caller: Option<&Identity>) -> Answ
         return Ok(refused(NoValue::Forbidden, format!("you may select the items of {} only by their names", file.path)));
     }
 
-    Ok(match Box::pin(trial(relay, &readable.partition, change)).await.map_err(unread)? {
-        Some(tried) => OpsAnswer::done(&tried),
-        None => refused(NoValue::Unreadable, "the edits do not fit the files of the target branch"),
-    })
+    let key = &readable.partition.key;
+    let may_read = |path: &str| readable.rights.as_ref().is_none_or(|rights| rights.reads_values(key, &target, path));
+    Box::pin(trial(relay, &readable.partition, change, &may_read)).await.map_err(unread)
 }
 
 fn change_of_keys(text: &str) -> Result<Change, String> {
@@ -47,8 +46,13 @@ fn change_of_keys(text: &str) -> Result<Change, String> {
     change_in(text)?.filter(has_only_edits).ok_or_else(|| "send a change that has only edits".to_owned())
 }
 
-/// `None`: a round would reject the change for another cause.
-async fn trial(relay: &Relay, partition: &Partition, change: Change) -> Result<Option<TriedChange>, EffectError> {
+/// A refusal with the code `unreadable` says why a round would reject the change.
+async fn trial(
+    relay: &Relay,
+    partition: &Partition,
+    change: Change,
+    may_read: &(dyn Fn(&str) -> bool + Sync),
+) -> Result<OpsAnswer, EffectError> {
     let settings = &partition.settings;
     let project = ProjectRef::of(settings);
     let places = settings.places();
@@ -57,17 +61,23 @@ async fn trial(relay: &Relay, partition: &Partition, change: Change) -> Result<O
 
     let mut members: Members = vec![(OperationId::new(), change)];
     let files = base(project.at(&*relay.forge, &head), &places, &members).await?;
-    let has_unclear_type = !keep_types([&mut members[0].1], &files).is_empty();
+    if let Some((_, unclear)) = keep_types([&mut members[0].1], &files).pop_first() {
+        return Ok(refused(NoValue::Unreadable, unclear));
+    }
 
     // A condition, or an item of a list, would let the caller try guesses about a secret.
     let edits = &mut members[0].1.writes_mut().edits;
-    edits.retain(|file| matches!(file.edit.action, Action::Set(_) | Action::Unset));
+    let has_items = edits.extract_if(.., |file| !matches!(file.edit.action, Action::Set(_) | Action::Unset)).count() > 0;
     for file in edits {
-        file.edit.was.take_if(|was| was.is_some());
+        file.edit.was = None;
     }
-    let rendered = render(&members, &files, &settings.allowed_prefixes);
-    if has_unclear_type || !rendered.expelled.is_empty() {
-        return Ok(None);
+    let rendered = render_with_places(&places, &members, &files, &settings.allowed_prefixes, &settings.secrets);
+    match rendered.expelled.first() {
+        Some(_) if has_items => {
+            return Ok(refused(NoValue::Forbidden, "a trial leaves out the items of lists, and the other edits need them"));
+        }
+        Some(rejected) => return Ok(refused(NoValue::Unreadable, &rejected.reason)),
+        None => {}
     }
 
     let scope = DraftScope {
@@ -79,6 +89,6 @@ async fn trial(relay: &Relay, partition: &Partition, change: Change) -> Result<O
         secrets: &settings.secrets,
         gives_up: false,
     };
-    let found = Box::pin(relay.doubts(&scope, &head, &members, (&files, &rendered))).await?;
-    Ok(Some(TriedChange { doubts: found.into_iter().flat_map(|(_, doubts)| doubts).collect() }))
+    let found = Box::pin(relay.doubts(&scope, &head, &members, (&files, &rendered), Some(may_read))).await?;
+    Ok(OpsAnswer::done(&TriedChange { doubts: found.into_iter().flat_map(|(_, doubts)| doubts).collect() }))
 }

@@ -161,7 +161,7 @@ async fn trial(
             };
             refused = Box::pin(relay.check_inherited(&scope, &head, &members)).await?;
             if refused.is_empty() {
-                let found = Box::pin(relay.doubts(&scope, &head, &members, (&files, &rendered))).await?;
+                let found = Box::pin(relay.doubts(&scope, &head, &members, (&files, &rendered), None)).await?;
                 doubts.extend(found.into_iter().flat_map(|(_, own)| own));
             }
         }

@@ -4,7 +4,8 @@ use std::path::Path;
 use std::time::Duration;
 
 use api::admissions::NewRequest;
-use api::doubts::{Doubts, TriedChange, TryChange, rejection};
+use api::doubts::{Doubt, Doubts, TriedChange, TryChange, rejection};
+use api::values::{NoValue, RefusedValue};
 use deploys::doubts::{of_edits, other_uses};
 use deploys::file::File;
 use model::decide::claim::misspelled::MissingName;
@@ -16,25 +17,27 @@ use model::paths::folders_above;
 use model::request::{Change, FileEdit, Request, check_form, keep_types};
 use model::secrets::Patterns;
 use places::Places;
+use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::location::Location;
-use super::{addressed, diff, forms, show_dry_run, wrong};
+use super::rollback::rehearse;
+use super::{Options, addressed, diff, forms, show_dry_run, wrong};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Client, Connection};
 use crate::commands::base::options;
-use crate::commands::base::repository::{Files, WhichBranch};
+use crate::commands::base::repository::Files;
 use crate::screen::Screen;
 
 const NOT_ASKED: &str = "Not checked, because Muster was not asked: the target branch, your rights, holds, and newer changes.";
 const NOT_CHECKED: &str = "Not checked: the files on the target branch, your rights, holds, and newer changes.";
-const ONLY_DOUBTS: &str = "Not checked: --was, items of lists, your rights, holds, and newer changes.";
+const ONLY_DOUBTS: &str = "Not checked: --was, items of lists, holds in other files, and newer changes.";
 /// The server reads files from the forge.
 const TRIAL_LIMIT: Duration = Duration::from_secs(30);
 
 pub(super) async fn show(
     connection: &Connection,
-    which: &WhichBranch,
+    Options { which, sending, .. }: &Options,
     files: Files<'_>,
     body: NewRequest,
     asked: &str,
@@ -52,25 +55,38 @@ pub(super) async fn show(
     let sent = serde_json::to_vec(&edits::AsWritten(&json!(body))).unwrap_or_default();
     Request::parse_body(&sent).map_err(|problems| wrong(options::mistakes(&problems, options::OF_REQUEST)))?;
 
-    if let Some(change) = body.change.as_ref().filter(|change| is_asked && change["edits"].is_array())
-        && let Some(doubts) = doubts_of_server(connection, &to.target, change).await
-    {
-        if !doubts.is_empty() && change["anyway"] != true {
-            let why = format!("a round would reject this change: {}", rejection(&doubts));
-            return Err(Failure::new(Kind::No, why).with(json!({ "code": "doubtful", "doubts": doubts })));
-        }
-        ONLY_DOUBTS.clone_into(&mut notes[0]);
-        notes.extend(doubts.iter().map(api::doubts::Doubt::as_warning));
+    if let Some(change) = body.change.as_ref().filter(|change| is_asked && change["edits"].is_array()) {
+        let client = Client::connect(connection).await?;
+        let explained = |failure| to.label.explain(Options::explained(failure, &body, &to, screen));
+        let admission = rehearse(&client, sending.key.as_deref(), &body).await.map_err(explained)?;
+        notes.splice(..1, tried(&client, &to.target, change).await?.into_iter().chain(admission));
     }
     show_dry_run(&body, &to.label, asked, diff, &notes, screen);
     Ok(())
 }
 
-/// `None`: the server could not try the change, or the caller may not read its files.
-async fn doubts_of_server(connection: &Connection, target: &str, change: &Value) -> Option<Doubts> {
-    let order = TryChange { target_key: target.to_owned(), change: serde_json::to_string(&edits::AsWritten(change)).ok()? };
-    let answer = async { Client::connect(connection).await?.order_by_api(&order).await.and_then(Answer::<TriedChange>::of) };
-    Some(tokio::time::timeout(TRIAL_LIMIT, Box::pin(answer)).await.ok()?.ok()?.typed.doubts)
+/// Fails if a round would reject the change. Returns notes, which name the cause if the server could not try it.
+async fn tried(client: &Client, target: &str, change: &Value) -> Result<Vec<String>, Failure> {
+    let not_tried = |why: &str| Ok(vec![format!("Not checked: the files on the target branch ({why}).")]);
+    let rejected = |why: &str| Failure::new(Kind::No, format!("a round would reject this change: {why}"));
+
+    let order = TryChange { target_key: target.to_owned(), change: serde_json::to_string(&edits::AsWritten(change)).unwrap_or_default() };
+    let Ok(answer) = tokio::time::timeout(TRIAL_LIMIT, Box::pin(client.order_by_api(&order))).await else {
+        return not_tried("the forge has not answered in time");
+    };
+    let doubts = match answer.and_then(Answer::<TriedChange>::of) {
+        Ok(answer) => answer.typed.doubts,
+        Err(failure) if RefusedValue::deserialize(failure.to_json()).is_ok_and(|refused| refused.code == NoValue::Unreadable) => {
+            return Err(rejected(failure.message()));
+        }
+        // The real call needs no right to read, and waits while the forge is down.
+        Err(failure) => return not_tried(failure.message()),
+    };
+
+    if !doubts.is_empty() && change["anyway"] != true {
+        return Err(rejected(&rejection(&doubts)).with(json!({ "code": "doubtful", "doubts": doubts })));
+    }
+    Ok([ONLY_DOUBTS.to_owned()].into_iter().chain(doubts.iter().map(Doubt::as_warning)).collect())
 }
 
 /// The diff that a round would make of the working tree. `None`: one of the files is not there.

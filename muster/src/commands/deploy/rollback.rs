@@ -213,7 +213,9 @@ async fn roll_back_named(client: &Client, rollback: Rollback, screen: &Screen) -
     if dry_run {
         let body = addressed(body, &to);
         notes.extend(
-            rehearse(client, &options, &body).await.map_err(|failure| to.label.explain(Options::explained(failure, &body, &to, screen)))?,
+            rehearse(client, options.sending.key.as_deref(), &body)
+                .await
+                .map_err(|failure| to.label.explain(Options::explained(failure, &body, &to, screen)))?,
         );
         show_dry_run(&body, &to.label, &asked, None, &notes, screen);
         return Ok(());
@@ -235,15 +237,19 @@ async fn roll_back_named(client: &Client, rollback: Rollback, screen: &Screen) -
 }
 
 /// Lets the server admit the request without storing it. Returns a note.
-async fn rehearse(client: &Client, options: &Options, body: &NewRequest) -> Result<Option<String>, Failure> {
+pub(super) async fn rehearse(client: &Client, key: Option<&str>, body: &NewRequest) -> Result<Option<String>, Failure> {
     let mut item = json!(body);
-    item["idempotency_key"] = json!(options.sending.key.clone().unwrap_or_else(|| format!("muster-{}", Uuid::now_v7())));
+    item["idempotency_key"] = json!(key.map_or_else(|| format!("muster-{}", Uuid::now_v7()), str::to_owned));
     let batch = json!({ "requests": [item], "dry_run": true });
-    let mut answer: ItemResults<ItemResult<Value>> =
-        match client.read(Call { method: Method::POST, body: Some(&batch), ..Call::get("/requests/batch") }).await {
-            Ok(answer) => answer.typed,
-            Err(failure) => return Ok(Some(format!("Not checked: your rights ({}).", failure.message()))),
-        };
+    let mut answer: ItemResults<ItemResult<Value>> = match client
+        .read(Call { method: Method::POST, body: Some(&batch), ..Call::get("/requests/batch") })
+        .await
+    {
+        Ok(answer) => answer.typed,
+        // The policy of the caller may allow only single requests.
+        Err(failure) if failure.is_denied_by_gateway() => return Ok(Some(format!("Not checked: your rights ({}).", failure.message()))),
+        Err(failure) => return Err(failure),
+    };
     match answer.results.pop() {
         Some(ItemResult { problem: Some(problem), http_status, .. }) => Err(Failure::of_problem(http_status, problem)),
         Some(ItemResult { request: Some(Admitted::Proposal(_)), .. }) => Ok(Some("It would wait for an approval.".to_owned())),

@@ -104,7 +104,7 @@ pub async fn set(connection: &Connection, mut set: Set, screen: &Screen) -> Resu
         return Ok(());
     }
     let diff = dry_run::rendered(&location, &change, screen)?;
-    dry_run::show(connection, &set.options.which, files, body, &asked, diff.as_deref(), screen).await
+    dry_run::show(connection, &set.options, files, body, &asked, diff.as_deref(), screen).await
 }
 
 /// The member `change` of the request.

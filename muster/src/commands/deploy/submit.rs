@@ -66,7 +66,7 @@ pub async fn submit(connection: &Connection, submit: Submit, screen: &Screen) ->
     }
     let of_file = |file: &Changed| diff(&file.path, file.before.as_deref().map(String::from_utf8_lossy).as_deref(), file.after.as_deref());
     let diffs: String = files.iter().map(of_file).collect();
-    dry_run::show(connection, &options.which, changed, body, &names.join(", "), Some(&diffs), screen).await
+    dry_run::show(connection, options, changed, body, &names.join(", "), Some(&diffs), screen).await
 }
 
 /// A deletion has no base, so it also removes what an earlier build has written since. Its number refuses the builds that come late.
@@ -82,7 +82,7 @@ async fn delete(connection: &Connection, submit: &Submit, location: &Location, s
     let paths: Vec<&str> = paths.iter().map(String::as_str).collect();
     let deleted = Files(&paths);
     if options.dry_run {
-        return dry_run::show(connection, &options.which, deleted, body, &asked, None, screen).await;
+        return dry_run::show(connection, options, deleted, body, &asked, None, screen).await;
     }
     let (client, to) = options.connect(connection, deleted, screen).await?;
     options.send(&client, &to, body, &asked, &[], screen).await

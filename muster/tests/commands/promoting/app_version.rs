@@ -168,7 +168,7 @@ async fn a_second_empty_tag_may_stand_for_the_first_one() {
     let shop = Shop::following("1.16.0", &with_worker("1.4.0"), &with_worker("1.3.0")).await;
     shop.promote("olga", "shop --yes --wait", 0, "Promoted 1 service").await;
 
-    shop.expect("olga", &format!("set {PROD} worker.image.tag=1.3.0 --wait"), 0, "").await;
+    shop.expect("olga", &format!("set {PROD} worker.image.tag=1.3.0 --wait --anyway"), 0, "").await;
     shop.expect("olga", "rollback shop --env prod --yes", 1, "worker.image.tag would have no value").await;
 }
 
@@ -193,6 +193,8 @@ async fn an_empty_tag_is_no_app_version_if_the_template_takes_another_default() 
     let cause = "an empty image.tag may not stand for the appVersion of apps/shop/Chart.yaml";
     assert_eq!(shop.runs_in("staging"), "v1.1.0");
     shop.promote("olga", "shop --yes", 1, cause).await;
+    let listed = shop.expect("olga", "deploys", 0, "do not show that an empty image.tag stands for its appVersion").await;
+    assert!(!listed.out.contains("1.1.0"), "{listed:?}");
 
     shop.expect("olga", "set shop --env staging v1.2.0 --wait", 0, "").await;
     shop.expect("olga", "rollback shop --env staging --yes", 1, cause).await;
@@ -206,4 +208,51 @@ async fn a_first_override_of_the_app_version_waits_in_its_cell() {
     shop.expect("olga", "pause -m freeze", 0, "").await;
     shop.send("olga", &format!("set {PROD} image.tag=v5 --create")).await;
     shop.expect("olga", "deploys shop", 0, "v5 waits").await;
+}
+
+#[tokio::test]
+async fn each_command_refuses_a_tag_that_no_template_reads() {
+    const TEMPLATE: &str = "apps/shop/templates/deployment.yaml";
+    let mut files = created("apps/shop", "1.1.0");
+    let usual = files.iter().find(|(path, _)| path == TEMPLATE).expect("a template").1.clone();
+    for (_, text) in &mut files {
+        *text = text.replace(".Values.image.tag | default .Chart.AppVersion", ".Chart.AppVersion");
+    }
+    let shop = Shop::with_created(Some(ENTRY), files, &[(STAGING, &tag("1.3.0")), (PROD, &tag("1.2.0"))]).await;
+    let cause = format!("no template of its chart reads {PROD} image.tag");
+
+    for line in [format!("set {PROD} image.tag=1.4.0 --dry-run"), "set shop --env prod 1.4.0 --wait".to_owned()] {
+        shop.expect("olga", &line, 1, &cause).await;
+    }
+    shop.promote("olga", "shop --yes", 1, &cause).await;
+    shop.expect("olga", &format!("set {PROD} image.tag=1.4.0 --wait --anyway"), 0, "").await;
+    assert_eq!(shop.runs_in("prod"), "1.1.0");
+
+    shop.commit(&[(TEMPLATE, &usual)]).await;
+    shop.expect("olga", &format!("set {PROD} image.tag=1.5.0 --wait"), 0, "").await;
+    assert_eq!(shop.runs_in("prod"), "1.5.0");
+}
+
+#[tokio::test]
+async fn the_templates_of_a_library_in_the_repository_count() {
+    let chart = "apiVersion: v2\nname: shop\nversion: 1.0.0\nappVersion: 1.1.0\ndependencies: [{name: lib, version: 1.0.0}]\n";
+    let helper = "apps/shop/charts/lib/templates/_image.tpl";
+    let image = r#"{{ define "lib.image" }}{{ with .Values.image }}nginx:{{ .tag | default $.Chart.AppVersion }}{{ end }}{{ end }}"#;
+    let files = [
+        (CHART, chart),
+        ("apps/shop/values.yaml", EMPTY_TAG),
+        ("apps/shop/templates/pod.yaml", "kind: Pod\nimage: {{ include \"lib.image\" . | quote }}\n"),
+        ("apps/shop/charts/lib/Chart.yaml", "apiVersion: v2\nname: lib\nversion: 1.0.0\ntype: library\n"),
+        (helper, image),
+        (STAGING, NO_TAG),
+        (PROD, "image: {tag: 1.0.0}\n"),
+    ];
+    let shop = Shop::with_created(Some(ENTRY), Vec::new(), &files).await;
+    shop.expect("olga", "deploys", 0, "shop\tstaging\t1.1.0").await;
+    shop.promote("olga", "shop --yes --wait", 0, "1.0.0 → 1.1.0").await;
+    assert_eq!([shop.runs_in("staging"), shop.runs_in("prod")], ["1.1.0", "1.1.0"]);
+
+    shop.commit(&[(helper, &image.replace("$.Chart.AppVersion", "\"latest\""))]).await;
+    let warns = async || shop.run("olga", "deploys").await.err.contains("set a tag to see a version").then_some(());
+    muster_tests::deadline::until("a warning about the templates", warns).await;
 }

@@ -148,3 +148,38 @@ async fn set_and_its_dry_run_look_at_the_other_files_of_the_environment() {
     shop.promote("olga", "cart --yes --wait", 0, "Promoted 1 service").await;
     assert_eq!(shop.text("prod/cart"), "image: {tag: v3}");
 }
+
+#[tokio::test]
+async fn a_dry_run_fails_where_the_real_call_would() {
+    let shop = Shop::new(&[("prod/cart", "image: {tag: v1}\n"), ("prod/mail", "image: {tag: v1}\n")]).await;
+    shop.expect("olga", &format!("set {} image.tag=v0 --hold --wait", path("prod/mail")), 0, "").await;
+
+    for (person, file, key, code, said) in [
+        ("olga", "prod/cart", "image.tag", 0, ""),
+        ("olga", "prod/cart", "imgae.tag", 1, "imgae"),
+        ("olga", "prod/absent", "image.tag", 1, "the file does not exist"),
+        ("olga", "prod/mail", "image.tag", 8, "held"),
+        ("cy", "prod/mail", "replicas", 3, "rule"),
+    ] {
+        for option in ["--dry-run", "--wait"] {
+            shop.expect(person, &format!("set {} {key}=v2 {option}", path(file)), code, said).await;
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_sender_learns_no_key_of_a_file_that_it_may_not_read() {
+    let all = "image: {tag: v1}\nlevel: info\n";
+    let shop = Shop::declaring(&[("base/cart", all), ("staging/cart", all), ("prod/cart", all)]).await;
+    let rules = "rules: [{name: base, paths: envs/base/, callers: 'person:cy@x.org'}]\n";
+    shop.commit(&[(model::rules::FILE, rules)]).await;
+    shop.journey.world.set_rules(rules).await;
+    shop.expect("olga", "adopt -m layout", 0, "").await;
+
+    for option in ["--dry-run", "--wait"] {
+        let set = |words: &str| format!("set {} {words} {option}", path("base/cart"));
+        let refused = shop.expect("cy", &set("image.tag=v2"), 1, "no environment would get").await;
+        assert!(!format!("{refused:?}").contains("overrides"), "{refused:?}");
+        shop.expect("cy", &set("level=debug"), 0, "").await;
+    }
+}

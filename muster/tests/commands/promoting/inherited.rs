@@ -169,10 +169,13 @@ async fn a_waiting_override_follows_the_files_of_its_service_only_after_a_sure_m
     // The move of a file without a recorded value is doubtful.
     for (own, code) in [("cron: {imageTag: c1}\n", 0), ("replicas: 5\n", 1)] {
         let shop = Shop::with_rules(ON_CALL).await;
+        // A version of only production would stop the promotion.
+        let source = format!("{}{own}", INHERITING[1].1);
+        shop.push("staging/cart", &source).await;
         shop.push("prod/cart", own).await;
         let request = shop.promote_in_pause().await;
 
-        let files = [INHERITING[0], INHERITING[1], ("prod/cart", own)];
+        let files = [INHERITING[0], ("staging/cart", source.as_str()), ("prod/cart", own)];
         let moves = files.map(|(service, text)| (path(service), path(&service.replace("cart", "basket")), text));
         let files: Vec<_> = moves.iter().flat_map(|(old, new, text)| [(old.as_str(), None), (new.as_str(), Some(*text))]).collect();
         shop.journey.forge.push_as("dora", "main", &files, "Rename the service").await.expect("a push");
@@ -187,7 +190,8 @@ async fn a_waiting_override_follows_the_files_of_its_service_only_after_a_sure_m
 async fn a_rollback_brings_back_the_digest_that_was_inherited() {
     let base = ("base/cart", "image: {tag: v1, digest: 'sha256:11'}\n");
     let shop = Shop::declaring(&[base, INHERITING[1], ("prod/cart", "image:\n  tag: v0\n")]).await;
-    shop.set("prod/cart", "image.tag=v2", 0, "").await;
+    shop.set("prod/cart", "image.tag=v2", 1, "a digest pins the image of envs/prod/cart/values.yaml image.tag").await;
+    shop.set("prod/cart", "image.tag=v2 --anyway", 0, "").await;
     shop.set("base/cart", "image.tag=v3 image.digest=sha256:33 --anyway", 0, "").await;
 
     shop.expect("olga", "rollback cart --env prod --yes --wait", 0, "image.digest sha256:33 → sha256:11").await;

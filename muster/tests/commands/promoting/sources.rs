@@ -184,7 +184,7 @@ async fn a_hold_of_a_higher_version_ends_no_promotion() {
 }
 
 #[tokio::test]
-async fn a_removed_override_ends_a_promotion_only_if_the_source_inherits_an_older_version() {
+async fn a_removed_override_ends_a_promotion_only_if_it_uncovers_an_older_version() {
     for (inherited, code, said) in [("v2", 0, "MERGED"), ("v1", 1, ENDED)] {
         let base = format!("imageTag: {inherited}\n");
         let shop = Shop::declaring(&[("base/cart", &base), ("staging/cart", "replicas: 1\n"), ("prod/cart", "imageTag: v1\n")]).await;

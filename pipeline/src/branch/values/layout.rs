@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use deploys::file::File;
+use deploys::file_names::is_chart;
 use deploys::layout::{ServiceLayout, Unusable};
 use deploys::outline::Outline;
 use model::paths::{SERVICES_FILE, is_allowed};
@@ -13,6 +14,7 @@ use shared::store::Store;
 use shared::transactions::values::record_layout::{FoundLayout, RecordLayout};
 
 use super::{Recorder, outrun};
+use crate::charts::read_templates;
 use crate::contents::{at_paths, texts};
 use crate::forge::{At, ProjectRef};
 use crate::relay::EffectError;
@@ -90,6 +92,20 @@ impl Recorder<'_> {
         }
 
         let earlier = service_layouts::outlines(store, &project.path, &project.target_branch).await?;
+        if layout.is_some() {
+            for (chart, outline) in &earlier {
+                if outline.templates.as_ref().is_some_and(|templates| own.iter().any(|path| templates.rests_on(path))) {
+                    outlines.entry(chart.clone()).or_insert_with(|| Some(outline.clone()));
+                }
+            }
+        }
+        let charts = outlines.iter().filter(|(path, outline)| is_chart(path) && outline.is_some()).map(|(path, _)| path.clone()).collect();
+        for (chart, templates) in Box::pin(read_templates(project.at(&*self.relay.forge, head), &charts, &earlier)).await? {
+            if let Some(Some(outline)) = outlines.get_mut(&chart) {
+                outline.templates = Some(templates);
+            }
+        }
+
         outlines.retain(|path, outline| earlier.get(path) != outline.as_ref());
         if outlines.is_empty() {
             return Ok(());

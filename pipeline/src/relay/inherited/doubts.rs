@@ -2,30 +2,29 @@
 //!
 //! A round, the trial of a rollback and the dry run of a change all ask [`Relay::doubts`].
 
+mod charts;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::doubts::{Code, Doubt, Doubts, rejection};
-use deploys::charts::{dependency_list, fits, is_of_dependencies, unfit_lock};
-use deploys::doubts::{self, Environments, FollowedChart, charts_around, clears_tag, empty_tag, has_digest, is_of_one_service, other_uses};
+use deploys::doubts::{self, Environments, clears_tag, has_digest, is_of_one_service, other_uses};
 use deploys::file::File;
-use deploys::file_names::{is_chart, lock_of};
-use deploys::inheritance::{Readers, Texts, results};
+use deploys::inheritance::{Readers, Texts};
 use edits::Edit;
-use edits::images::KeyKind;
 use model::decide::claim::render::{Expelled, Members, Rendered};
-use model::decide::values::{Kept, values_of};
 use model::files::BaseFiles;
-use model::paths::is_generated;
 use model::request::FileEdit;
-use shared::read::partitions::partition;
+use shared::read::rules::{clearances, rule_set_of};
 use shared::read::values::promotions;
 
-use super::{Member, texts_after, texts_at};
-use crate::charts::{ChartChange, other_copies, other_defaults};
-use crate::contents::file_ids;
-use crate::forge::{At, ForgeError};
+use super::{Member, texts_at};
+use crate::charts::read_templates;
+use crate::forge::At;
 use crate::relay::{DraftScope, EffectError, Relay};
 use crate::service_layouts::{ServiceLayouts, StoredLayout};
+
+/// Says which files the caller of a trial may read.
+type MayRead<'m> = &'m (dyn Fn(&str) -> bool + Sync);
 
 /// A file that the members edit.
 struct Edited<'e> {
@@ -41,7 +40,9 @@ struct Check<'c> {
     scope: &'c DraftScope<'c>,
     head: At<'c>,
     base: &'c BaseFiles,
+    rendered: &'c Rendered,
     layout: Option<&'c StoredLayout>,
+    may_read: Option<MayRead<'c>>,
 }
 
 /// What the files of the rendering show about one member.
@@ -56,12 +57,8 @@ fn is_other_use(doubt: &Doubt) -> bool {
     doubt.code == Code::StaysBehind
 }
 
-fn text<'t>(texts: &'t Texts, path: &str) -> Option<&'t str> {
-    texts.get(path)?.as_deref().ok()
-}
-
 impl Relay {
-    /// The doubts of each member that has some, also if it has accepted them.
+    /// The doubts of each member that has some, also if it has accepted them. Without `may_read`, the rule of each request says which files its sender may read.
     ///
     /// # Errors
     /// If the database or the forge does not answer.
@@ -71,28 +68,22 @@ impl Relay {
         head: &str,
         members: &'m Members,
         (base, rendered): (&BaseFiles, &Rendered),
+        may_read: Option<MayRead<'_>>,
     ) -> Result<Vec<(&'m Member, Doubts)>, EffectError> {
         if !members.iter().any(|(_, change)| change.sets_values() && !change.edits().is_empty()) {
             return Ok(Vec::new());
         }
         let layouts = ServiceLayouts::read(&self.store).await?;
         let layout = layouts.stored(scope.partition.as_str());
-        let check = Check { relay: self, scope, head: scope.project.at(&*self.forge, head), base, layout };
+        let check = Check { relay: self, scope, head: scope.project.at(&*self.forge, head), base, rendered, layout, may_read };
 
-        let mut found = check.in_files(members, rendered);
-        Box::pin(check.add_of_environments(&mut found, rendered)).await?;
+        let mut found = check.in_files(members);
+        Box::pin(check.add_of_environments(&mut found)).await?;
         Box::pin(check.excuse_promotions(&mut found)).await?;
-
-        let mut all = Vec::new();
-        for Found { member, mut doubts, cleared } in found {
-            doubts.extend(Box::pin(check.of_charts(member)).await?);
-            doubts.extend(Box::pin(check.of_templates(member)).await?);
-            doubts.extend(Box::pin(check.of_cleared_tags(member, &cleared)).await?);
-            if !doubts.is_empty() {
-                all.push((member, doubts));
-            }
-        }
-        Ok(all)
+        Box::pin(check.add_of_dependencies(&mut found)).await?;
+        Box::pin(check.add_of_earlier_templates(&mut found)).await?;
+        Box::pin(check.add_of_cleared_tags(&mut found)).await?;
+        Ok(found.into_iter().filter(|one| !one.doubts.is_empty()).map(|one| (one.member, one.doubts)).collect())
     }
 
     pub(in crate::relay) async fn doubtful(
@@ -103,7 +94,7 @@ impl Relay {
         rendering: (&BaseFiles, &Rendered),
     ) -> Result<Vec<Expelled>, EffectError> {
         let mut refused = Vec::new();
-        for ((operation, change), doubts) in self.doubts(scope, head, members, rendering).await? {
+        for ((operation, change), doubts) in self.doubts(scope, head, members, rendering, None).await? {
             if !change.accepts_doubts() {
                 refused.push(Expelled { operation: operation.clone(), code: "doubtful", reason: rejection(&doubts) });
             }
@@ -113,7 +104,8 @@ impl Relay {
 }
 
 impl Check<'_> {
-    fn in_files<'m>(&self, members: &'m Members, rendered: &Rendered) -> Vec<Found<'m>> {
+    fn in_files<'m>(&self, members: &'m Members) -> Vec<Found<'m>> {
+        let rendered = self.rendered;
         let expelled: BTreeSet<_> = rendered.expelled.iter().map(|gone| &gone.operation).collect();
         let landing: Vec<&Member> = members.iter().filter(|(id, change)| change.sets_values() && !expelled.contains(id)).collect();
         let written: BTreeMap<&str, Option<&str>> =
@@ -154,44 +146,6 @@ impl Check<'_> {
         found
     }
 
-    async fn of_charts(&self, member: &Member) -> Result<Doubts, EffectError> {
-        let mut doubts = Doubts::new();
-        let charts: BTreeSet<&String> = member.1.edits().iter().filter(|file| is_of_dependencies(file)).map(|file| &file.path).collect();
-        if charts.is_empty() {
-            return Ok(doubts);
-        }
-
-        let paths = charts.iter().flat_map(|chart| lock_of(chart).into_iter().chain([(*chart).clone()])).collect();
-        let before = texts_at(self.head, &paths).await?;
-        let Some(after) = texts_after(member, self.base, &before) else { return Ok(doubts) };
-        let generated =
-            partition(&self.relay.store, self.scope.partition).await?.map(|own| own.settings.generated_paths).unwrap_or_default();
-
-        let mut changes = Vec::new();
-        for chart in charts {
-            let (Some(old), Some(new), Some(lock)) = (text(&before, chart), text(&after, chart), lock_of(chart)) else { continue };
-            let has_new_versions = dependency_list(old) != dependency_list(new);
-            if has_new_versions {
-                changes.push(ChartChange { path: chart, before: old, after: new.to_owned(), generated_paths: &generated });
-            }
-
-            // A rollback returns to a state that has run, so it only must not break a lock that fits.
-            let breaks_lock = || has_new_versions && text(&before, &lock).is_some_and(|text| fits(text, old));
-            if !is_generated(&lock, &generated) && (!member.1.is_rollback() || breaks_lock()) {
-                doubts.extend(text(&after, &lock).and_then(|text| unfit_lock(chart, new, text)));
-            }
-        }
-        doubts.extend(other_copies(self.head, &changes, &after).await?.into_values().flatten());
-        Ok(doubts)
-    }
-
-    /// The declared services that read the files of these edits, and their texts after the member.
-    async fn readers_after(&self, member: &Member, edits: &[&FileEdit]) -> Result<Option<(Readers, Texts)>, EffectError> {
-        let Some(readers) = self.readers(edits).await? else { return Ok(None) };
-        let before = texts_at(self.head, &readers.paths).await?;
-        Ok(texts_after(member, self.base, &before).map(|texts| (readers, texts)))
-    }
-
     async fn readers(&self, edits: &[&FileEdit]) -> Result<Option<Readers>, EffectError> {
         let Some(layout) = self.layout else { return Ok(None) };
         let paths: BTreeSet<&str> = edits.iter().map(|file| file.path.as_str()).collect();
@@ -201,33 +155,56 @@ impl Check<'_> {
         Ok(Some(readers))
     }
 
-    /// Reads the other files of their environments once for all members, and only those that can matter.
-    async fn add_of_environments(&self, found: &mut [Found<'_>], rendered: &Rendered) -> Result<(), EffectError> {
-        let edits: Vec<&FileEdit> = found.iter().flat_map(|one| one.member.1.edits()).collect();
-        let Some(mut readers) = self.readers(&edits).await? else { return Ok(()) };
-        readers.keep_files_for_doubts(&edits);
-        if readers.paths.is_empty() {
-            return Ok(());
-        }
-
-        let mut before: Texts = readers.paths.iter().filter_map(|path| Some((path.clone(), self.base.get(path)?.text.clone()?))).collect();
-        let unread = readers.paths.iter().filter(|path| !before.contains_key(*path)).cloned().collect();
+    /// The texts of these files before and after all members.
+    async fn texts(&self, paths: &BTreeSet<String>) -> Result<[Texts; 2], EffectError> {
+        let mut before: Texts = paths.iter().filter_map(|path| Some((path.clone(), self.base.get(path)?.text.clone()?))).collect();
+        let unread = paths.iter().filter(|path| !before.contains_key(*path)).cloned().collect();
         before.extend(texts_at(self.head, &unread).await?);
+
         let mut after = before.clone();
-        for file in rendered.files.iter().filter(|file| readers.paths.contains(&file.path)) {
+        for file in self.rendered.files.iter().filter(|file| paths.contains(&file.path)) {
             match &file.content {
                 Some(text) => after.insert(file.path.clone(), Ok(text.clone())),
                 None => after.remove(&file.path),
             };
         }
+        Ok([before, after])
+    }
+
+    /// Has only the files that can matter, and the present templates of each chart that seems to ignore a tag.
+    async fn readers_with_doubts(&self, found: &[Found<'_>]) -> Result<Option<Readers>, EffectError> {
+        let edits: Vec<&FileEdit> = found.iter().flat_map(|one| one.member.1.edits()).collect();
+        let Some(mut readers) = self.readers(&edits).await? else { return Ok(None) };
+        let charts = readers.keep_files_for_doubts(&edits);
+        if readers.paths.is_empty() {
+            return Ok(None);
+        }
+
+        let templates = Box::pin(read_templates(self.head, &charts, &readers.known.outlines)).await?;
+        readers.known.set_templates(templates);
+        Ok(Some(readers))
+    }
+
+    /// Reads the other files of their environments once for all members.
+    async fn add_of_environments(&self, found: &mut [Found<'_>]) -> Result<(), EffectError> {
+        let Some(readers) = self.readers_with_doubts(found).await? else { return Ok(()) };
+        let [before, after] = self.texts(&readers.paths).await?;
+
+        let store = &self.relay.store;
+        let rule_set = rule_set_of(store, self.scope.partition).await?;
+        let operations: Vec<_> = found.iter().map(|one| &one.member.0).collect();
+        let cleared: BTreeMap<_, _> = clearances(store, &operations).await?.into_iter().collect();
 
         let environments = Environments::new(&readers, [&before, &after], self.scope.places, self.scope.secrets);
-        for Found { member: (_, change), doubts, .. } in found {
-            let mut more = environments.doubts(change.edits());
-            if change.is_rollback() {
-                // `check_inherited` has compared what each environment gets with what it had.
-                more.retain(|doubt| !is_other_use(doubt) && doubt.code != Code::Overridden);
-            } else if doubts.iter().any(is_other_use) {
+        for Found { member: (operation, change), doubts, .. } in found {
+            let rule = rule_set.as_ref().zip(cleared.get(operation)).and_then(|(set, clearance)| set.rules.named(&clearance.rule));
+            let may_read = |path: &str| match self.may_read {
+                Some(may_read) => may_read(path),
+                None => rule_set.is_none() || rule.is_some_and(|rule| rule.has_path(path)),
+            };
+            let edits = change.edits();
+            let mut more = if change.is_rollback() { environments.of_rollback(edits) } else { environments.doubts(edits, &may_read) };
+            if doubts.iter().any(is_other_use) {
                 more.retain(|doubt| !is_other_use(doubt));
             }
             doubts.append(&mut more);
@@ -243,48 +220,5 @@ impl Check<'_> {
             one.doubts.retain(|doubt| !is_other_use(doubt));
         }
         Ok(())
-    }
-
-    /// Of a rollback that writes an earlier `appVersion` as a tag. The templates of that time say what has run.
-    async fn of_templates(&self, (_, change): &Member) -> Result<Doubts, EffectError> {
-        let mut by_commit = BTreeMap::<&str, BTreeSet<FollowedChart>>::new();
-        for (file, written_in) in change.edits().iter().zip(change.written_in()) {
-            let is_tag = KeyKind::of_place(&file.edit.at) == KeyKind::Tag;
-            if let Some(chart) = written_in.inherited_from().filter(|from| is_tag && is_chart(from)) {
-                by_commit.entry(written_in.earlier_commit()).or_default().insert(FollowedChart::new(chart, &file.edit));
-            }
-        }
-
-        let mut doubts = Doubts::new();
-        for (commit, tags) in by_commit {
-            match other_defaults(At { commit, ..self.head }, &tags).await {
-                // After a force-push, the forge can delete the commit.
-                Err(ForgeError::NotFound { .. }) => doubts.extend(tags.iter().filter_map(|tag| tag.doubt(&[]))),
-                found => doubts.extend(found?.into_values()),
-            }
-        }
-        Ok(doubts)
-    }
-
-    async fn of_cleared_tags(&self, member: &Member, cleared: &[&FileEdit]) -> Result<Doubts, EffectError> {
-        let mut doubts = Doubts::new();
-        if cleared.is_empty() {
-            return Ok(doubts);
-        }
-
-        let declared = self.readers_after(member, cleared).await?;
-        let has_declared_chart = declared.as_ref().is_some_and(|(readers, _)| readers.paths.iter().any(|path| is_chart(path)));
-        let table = declared.map(|(readers, texts)| readers.table(&texts, self.scope.places, self.scope.secrets));
-
-        for file in cleared {
-            let mut gets = table.as_ref().map(|table| results(table, file)).unwrap_or_default();
-            if gets.is_empty() {
-                gets.push(values_of(&file.edit).1);
-            }
-            let may_have_chart = !has_declared_chart && gets.contains(&Kept::Missing);
-            let has_chart = has_declared_chart || may_have_chart && !file_ids(self.head, &charts_around(&file.path)).await?.is_empty();
-            doubts.extend(empty_tag(file, &gets, has_chart));
-        }
-        Ok(doubts)
     }
 }

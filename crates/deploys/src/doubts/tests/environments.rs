@@ -1,3 +1,5 @@
+mod effects;
+
 use std::collections::BTreeSet;
 
 use api::doubts::in_words;
@@ -10,11 +12,14 @@ use crate::doubts::{Environments, patches};
 use crate::inheritance::{Readers, Texts};
 use crate::layout::ServiceLayout;
 use crate::table::Known;
+use crate::templates::Templates;
 
 const HELM: &str = "environments: [pre, prd]\nservices:\n- files: ['{service}/values.yaml', '{service}/{environment}.yaml']";
 const KUSTOMIZE: &str = "environments: [pre, prd]\nservices:
 - files: ['{service}/base/app.yaml', '{service}/{environment}/patch.yaml', '{service}/{environment}/kustomization.yaml']";
 const SHARED: &str = "shop/values.yaml";
+const CHART: &str = "shop/Chart.yaml";
+const TEMPLATE: &str = "shop/templates/all.yaml";
 const PRE: &str = "shop/pre.yaml";
 const PRD: &str = "shop/prd.yaml";
 const BASE: &str = "shop/base/app.yaml";
@@ -33,17 +38,24 @@ fn texts_of(files: &[(&str, &str)]) -> Texts {
     files.iter().map(|(path, text)| ((*path).to_owned(), Ok((*text).to_owned()))).collect()
 }
 
-/// As the database has them, with the files that a round would read.
+/// As the database has them, with the files that a round would read. `templates/all.yaml` is the template of the chart.
 fn readers(layout: &str, texts: &Texts, edits: &[FileEdit]) -> Readers {
     let known = Known { layout: ServiceLayout::parse(layout).ok(), ..Known::default() };
-    let mut readers = Readers { known, paths: texts.keys().cloned().collect() };
+    let mut readers = Readers { known, paths: texts.keys().filter(|path| *path != TEMPLATE).cloned().collect() };
     readers.known = readers.table(texts, &places(), Patterns::NONE).known;
+    if let Some(Ok(template)) = texts.get(TEMPLATE) {
+        readers.known.set_templates([(CHART.to_owned(), Templates::of(&[template], &[]))].into());
+    }
     edits.iter().for_each(|file| readers.add_key(&file.path, &file.edit));
     readers.keep_files_for_doubts(&Vec::from_iter(edits));
     readers
 }
 
 fn doubts(layout: &str, files: &[(&str, &str)], edits: &[FileEdit]) -> String {
+    doubts_for(&|_| true, layout, files, edits)
+}
+
+fn doubts_for(may_read: &dyn Fn(&str) -> bool, layout: &str, files: &[(&str, &str)], edits: &[FileEdit]) -> String {
     let mut before = texts_of(files);
     let readers = readers(layout, &before, edits);
     before.retain(|path, _| readers.paths.contains(path));
@@ -57,7 +69,7 @@ fn doubts(layout: &str, files: &[(&str, &str)], edits: &[FileEdit]) -> String {
         }
     }
     let places = places();
-    in_words(&Environments::new(&readers, [&before, &after], &places, Patterns::NONE).doubts(edits))
+    in_words(&Environments::new(&readers, [&before, &after], &places, Patterns::NONE).doubts(edits, may_read))
 }
 
 #[test]

@@ -40,7 +40,7 @@ impl Inheritance {
         };
 
         // Beside a digest, an empty tag may stand for nothing.
-        let app_version = if first.partner.is_none() { first.app_version.map(|key| &self.table.known.keys[key]) } else { None };
+        let app_version = if first.partner.is_none() { self.table.sure_app_version(first) } else { None };
         cells.iter().all(is_same).then(|| Below { place: gap.place.clone(), keys, app_version })
     }
 }

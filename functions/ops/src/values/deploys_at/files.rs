@@ -8,6 +8,7 @@ use deploys::table::{Known, Table};
 use model::decide::values::Kept;
 use model::files::Kind;
 use model::paths::{SERVICES_FILE, included, is_allowed};
+use pipeline::charts::read_templates;
 use pipeline::contents::{at_paths, texts};
 use pipeline::forge::{At, Depth, ForgeError, ForgeResult};
 use pipeline::service_layouts::{self, LayoutFile};
@@ -39,6 +40,17 @@ pub(super) async fn table(store: &Store, at: At<'_>, reach: &Reach<'_>) -> Answe
         Table::new(known)
     });
     Ok((table, problem))
+}
+
+/// The templates of that commit say what an empty tag has meant.
+pub(super) async fn hide_unsure(store: &Store, at: At<'_>, table: &mut Table) -> Answered<()> {
+    let charts = table.followed_charts();
+    if !charts.is_empty() {
+        let stored = service_layouts::outlines(store, &at.project.path, &at.project.target_branch).await?;
+        table.known.set_templates(read_templates(at, &charts, &stored).await.map_err(|error| unread(error.into()))?);
+    }
+    table.hide_unsure();
+    Ok(())
 }
 
 async fn read_layout(at: At<'_>) -> ForgeResult<Result<Option<ServiceLayout>, String>> {

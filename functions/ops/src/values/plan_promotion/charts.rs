@@ -28,7 +28,8 @@ pub(super) async fn add_doubts(
         changes.push(ChartChange { path, before, after, generated_paths: &partition.settings.generated_paths });
     }
 
-    let doubts = other_copies(at, &changes, &BTreeMap::new()).await?;
+    let of_copies = other_copies(at, &changes, &BTreeMap::new()).await?;
+    let doubts: BTreeMap<String, _> = changes.iter().map(|change| change.path.to_owned()).zip(of_copies).collect();
     let of_templates = other_defaults(at, &plans.iter().flat_map(|(_, plan)| plan.followed_charts.clone()).collect()).await?;
     for (_, plan) in plans.iter_mut() {
         plan.doubts.extend(plan.followed_charts.iter().filter_map(|chart| of_templates.get(chart)).cloned());

@@ -16,7 +16,7 @@ use shared::transactions::claim::{Claim, ClaimOutcome};
 use shared::transactions::values::release_hold::ReleaseHold;
 
 use super::incidents::{assert_ends, prepare, sent, shop, text};
-use crate::places::{file, order};
+use crate::places::{file, order, push};
 use crate::values::{SHOP, hold, job, merged};
 
 async fn freeze(world: &World) {
@@ -52,6 +52,28 @@ async fn a_hold_does_not_wait_for_a_running_batch_whose_members_wait_again_witho
     assert_ends(&journey, &rollback, "REJECTED late_sequence").await;
     assert_eq!((file(&journey, SHOP), withdrawn_batches(&journey).await), (text("v38", "two"), 2));
     journey.world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn a_hold_that_a_round_has_already_taken_stops_the_batch_of_another_partition() {
+    for prepared in ["default", "prod"] {
+        let journey = shop().await;
+        let own = "access/prod/shop.yaml";
+        let layout = format!("environments: [prod]\nservices:\n- {{name: shop, files: ['{SHOP}', 'access/{{environment}}/shop.yaml']}}\n");
+        push(&journey, &[(model::paths::SERVICES_FILE, &layout), (own, "replicas: one\n")]).await;
+        order(&journey, "adopt", json!({ "partition": "default" })).await;
+        order(&journey, "split_partition", json!({ "partition": "prod", "from": "default", "folders": ["access/prod/"] })).await;
+
+        let change = json!({ "edits": [{ "path": own, "at": ["tag"], "set": "v41", "create": true }] });
+        let overriding = request(&json!({ "subject_id": "shop", "action": "change", "change": change }));
+        for (partition, asked) in [("prod", overriding), ("default", hold(&[("tag", "v39")]))] {
+            journey.world.admitted(asked).await;
+            assert!(matches!(journey.world.run(&claim_of(partition, partition)).await, ClaimOutcome::Claimed { .. }), "{partition}");
+        }
+
+        journey.relay.prepare_round(&partition_key(prepared), stop_at()).await.expect("the database answers");
+        assert_eq!(withdrawn_batches(&journey).await, 1, "{prepared}");
+    }
 }
 
 #[tokio::test]
