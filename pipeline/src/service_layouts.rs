@@ -10,6 +10,7 @@ use model::files::{BaseFiles, Kind};
 use model::ids::PartitionKey;
 use model::paths::SERVICES_FILE;
 use shared::StoreError;
+use shared::read::sweep::unread::{self, Unread, WorkKind};
 use shared::read::values::layouts::{self, LayoutRow};
 use shared::read::values::{self, Asked, Present};
 use shared::store::Store;
@@ -78,6 +79,28 @@ impl StoredLayout {
         let outlines = outlines(store, &self.project, &self.target_branch).await?;
         let present = Present::in_files(store, &self.partition_key, &outlines.keys().map(String::as_str).collect()).await?;
         Ok(Table::new(Known { layout: self.layout.clone(), keys: present.iter().map(Key::of).collect(), outlines, ..Known::default() }))
+    }
+
+    /// The slips of this layout. `table` has all stored outlines.
+    ///
+    /// The reader stores a new layout before the outlines of its files. Until it has finished, a correct path seems to fit no file.
+    pub async fn slips(&self, store: &Store, table: &Table) -> Result<Vec<String>, StoreError> {
+        let slips = table.slips();
+        if slips.is_empty() {
+            return Ok(slips);
+        }
+
+        let is_declared = |path: &String| self.layout.as_ref().is_some_and(|layout| layout.needs(path));
+        let may_add_outline = |row: &Unread| row.work.kind != WorkKind::File || row.work.paths().any(is_declared);
+        if unread::of_branch(store, &self.project, &self.target_branch).await?.iter().any(may_add_outline) {
+            return Ok(Vec::new());
+        }
+
+        // The reader may have finished after the table was read.
+        let has_same_outlines = outlines(store, &self.project, &self.target_branch).await? == table.known.outlines;
+        let now = ServiceLayouts::read(store).await?;
+        let has_same_layout = now.of_branch(&self.project, &self.target_branch).is_some_and(|now| now.blob_id == self.blob_id);
+        Ok(if has_same_outlines && has_same_layout { slips } else { Vec::new() })
     }
 
     /// A sentence for those who rely on the layout.

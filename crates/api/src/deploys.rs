@@ -1,12 +1,15 @@
 //! The answers of the routes below `/values`. Each value is a text for people, and `(none)` stands for a missing key.
 
+mod history;
+mod rollback;
+
 use model::decide::values::stages;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 
 use super::apply::Apply;
-use super::doubts::Doubts;
+pub use history::{CommitPage, HandCommit, HistoryEntry, HistoryPage, MovedFile};
 pub use model::decide::values::changed::ChangedValue;
+pub use rollback::{Meaning, NeededApproval, Reading, Rollback, TriedRollback};
 
 /// The value that Muster has seen last in one key.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -130,173 +133,6 @@ impl ValueRow {
     pub fn cells(&self) -> impl Iterator<Item = (Option<&str>, &PresentValue)> {
         self.values.iter().enumerate().filter_map(|(at, value)| Some((self.folders.get(at).map(String::as_str), value.as_ref()?)))
     }
-}
-
-/// The answer of `GET /values/history`.
-#[derive(Debug, Serialize, Deserialize)]
-pub struct HistoryPage<T = HistoryEntry> {
-    pub present: Vec<PresentValue>,
-    /// The newest first.
-    pub changes: Vec<T>,
-    pub next_cursor: Option<String>,
-    /// How the file has come to this path, and where an earlier file of this path has gone. The newest first.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub moves: Vec<MovedFile>,
-}
-
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct MovedFile {
-    pub from: String,
-    pub to: String,
-    pub commit: String,
-    pub by: Option<String>,
-    /// When Muster found the move.
-    pub at: String,
-}
-
-impl MovedFile {
-    pub fn in_words(&self) -> String {
-        let by = self.by.as_ref().map(|author| format!(" by {author}")).unwrap_or_default();
-        format!("{} has moved to {} in commit {:.8}{by}", self.from, self.to, self.commit)
-    }
-}
-
-/// A merged change of one key. Without `operation_id`: a commit of others, which `merge_sha` and `by` name if Muster knows them.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct HistoryEntry {
-    #[serde(flatten)]
-    pub value: ChangedValue,
-    pub operation_id: Option<String>,
-    /// The merge. For another commit: when Muster found it.
-    pub at: String,
-    pub by: Option<String>,
-    pub reason: Option<String>,
-    pub sequence: Option<u64>,
-    pub merge_sha: Option<String>,
-    pub is_hold: bool,
-    /// A held change that has returned to a value which the key had or inherited before.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub is_rollback: bool,
-    /// Only if a check applies the request's files.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub apply: Option<Apply>,
-    /// Only if it is applied: the new value as the action `get` gives it. `new` may be shortened.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub applied_value: Option<Value>,
-}
-
-/// The answer of `GET /values/commits`.
-#[derive(Debug, Default, Serialize, Deserialize)]
-pub struct CommitPage {
-    /// The newest first.
-    pub commits: Vec<HandCommit>,
-    pub next_cursor: Option<String>,
-}
-
-/// A commit that has changed values without Muster.
-#[derive(Debug, Default, Serialize, Deserialize)]
-pub struct HandCommit {
-    pub commit: String,
-    /// `None`: the commit has the values, but an earlier one may have set them.
-    pub by: Option<String>,
-    /// When Muster found it.
-    pub at: String,
-    pub partition: String,
-    pub target_key: String,
-    /// Its first keys, and the number of all.
-    pub values: Vec<ChangedValue>,
-    pub value_count: usize,
-    pub summary: Vec<SummaryLine>,
-}
-
-/// The answer of `GET /values/rollback`: the request that rolls back. The caller sends it with a hold.
-#[derive(Debug, Default, Serialize, Deserialize)]
-pub struct Rollback {
-    pub values: Vec<ChangedValue>,
-    /// Only if it changes a shared file: all environments that get its values.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub environments: Vec<String>,
-    /// The changes to whose values it does not return, because they failed to apply.
-    pub passed_over: Vec<ChangedValue>,
-    /// What the same merge has changed in these files, or the same request in others, and what stays.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub staying: Vec<ChangedValue>,
-    /// The requests of that merge whose rollbacks together undo all of it.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub requests_of_merge: Vec<String>,
-    /// This is the rollback that the caller has sent with the given idempotency key.
-    pub was_sent: bool,
-    /// It brings back a value that a rollback has just taken away.
-    pub undoes_rollback: bool,
-    /// `None`: the rules refuse this request of the caller.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub approval: Option<NeededApproval>,
-    pub subject_id: String,
-    pub target_key: String,
-    /// The member `change` as a JSON text, because many readers of JSON turn `1.10` into `1.1`.
-    pub change: String,
-}
-
-/// Who must approve a request, by the present rules.
-#[derive(Debug, Default, Serialize, Deserialize)]
-pub struct NeededApproval {
-    pub needed: u8,
-    pub approvers: Vec<String>,
-}
-
-/// One thing that a rollback may mean, in the problem `two-readings`.
-#[derive(Debug, Serialize, Deserialize)]
-pub struct Reading {
-    pub meaning: Meaning,
-    /// The parameters that ask for it. `None`: the key of the query stays.
-    pub key: Option<String>,
-    pub to: String,
-    pub values: Vec<ChangedValue>,
-}
-
-impl Reading {
-    /// `if it was a mistake: tag v2 → v4`
-    pub fn in_words(&self) -> String {
-        let case = match self.meaning {
-            Meaning::UndoCommit => "if it was a mistake",
-            Meaning::GoFurther => "if it was a rollback, and you want to go further back",
-            Meaning::Keep => "if it was a rollback, and you want to hold its result",
-        };
-        let values: Vec<String> = self.values.iter().map(|value| format!("{} {}", value.key, value.arrow())).collect();
-        format!("{case}: {}", values.join(", ").trim_start())
-    }
-}
-
-/// The answer of the action `try_rollback`.
-#[derive(Debug, Default, Serialize, Deserialize)]
-pub struct TriedRollback {
-    /// Why a round would reject the change now.
-    pub rejection: Option<String>,
-    /// The other keys of the file that commits have changed after the keys of the rollback.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub later_keys: Vec<String>,
-    /// They cause the rejection, unless the change has `anyway`. Empty if it has another cause.
-    #[serde(default, skip_serializing_if = "Doubts::is_empty")]
-    pub doubts: Doubts,
-    /// The doubts that the change has accepted, as sentences.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub warnings: Vec<String>,
-    /// The trial has added to the history, so a new plan differs from the rejected one.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub plan_again: bool,
-}
-
-/// What a rollback after a commit by hand may mean.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Meaning {
-    UndoCommit,
-    /// The commit was a rollback.
-    GoFurther,
-    /// The commit was a rollback, and no older value is known.
-    Keep,
 }
 
 /// An environment of production that lacks the value of the stage before it.

@@ -14,6 +14,9 @@ pub struct PlanDeploy {
     /// The image or the chart, if the service has several.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub image: Option<String>,
+    /// That of the request. A second run then gets the edits of the first one, also after that has added an override.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub idempotency_key: Option<String>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]

@@ -27,6 +27,9 @@ pub struct SentPromotion {
     pub hash: Option<String>,
     /// So many services are underway that this caller may not see.
     pub others_underway: usize,
+    /// Only after a decision: the call has ended before its last services. The caller sends the decision again, with the new `hash`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_partly_decided: bool,
     /// By name.
     pub services: Vec<SentService>,
 }

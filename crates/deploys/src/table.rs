@@ -6,6 +6,7 @@ mod declared;
 mod empty_tags;
 mod folders;
 mod rows;
+mod unsure;
 mod warnings;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,12 +23,14 @@ use crate::file::{File, Files};
 use crate::file_names::is_chart_lock;
 use crate::layout::{Part, ServiceLayout};
 use crate::outline::{Outline, Version};
+use crate::templates::Templates;
 use crate::versions::{is_version, is_version_of_service};
 pub use cell::{Cell, Layers};
 pub(crate) use declared::slot_of;
 use folders::Folders;
 pub(crate) use folders::Undeclared;
-pub(crate) use warnings::Flaw;
+pub(crate) use unsure::KeysByFile;
+pub(crate) use warnings::{Flaw, FlawCause, shown_path};
 
 /// One key of one file.
 #[derive(Debug, Clone)]
@@ -106,12 +109,22 @@ impl Known {
                 None => drop(self.outlines.remove(path)),
                 Some(Err(_)) => drop(self.outlines.insert(path.clone(), Outline::unknown())),
                 Some(Ok(file)) => {
-                    let outline = Outline::of(file, self.layout.as_ref());
+                    let mut outline = Outline::of(file, self.layout.as_ref());
+                    outline.templates = self.outlines.remove(path).and_then(|earlier| earlier.templates);
                     read_keys(path, file, &outline, &mut keys);
                     self.outlines.insert(path.clone(), outline);
                 }
             }
             self.keys.extend(keys);
+        }
+    }
+
+    /// By the paths of their charts.
+    pub fn set_templates(&mut self, all: BTreeMap<String, Templates>) {
+        for (chart, templates) in all {
+            if let Some(outline) = self.outlines.get_mut(&chart) {
+                outline.templates = Some(templates);
+            }
         }
     }
 

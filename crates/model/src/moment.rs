@@ -1,5 +1,7 @@
 //! The times that Muster takes from clients and from the database: a date and time, in UTC with microseconds, and a duration.
 
+use std::ops::RangeInclusive;
+
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use time::format_description::well_known::Rfc3339;
 use time::macros::format_description;
@@ -23,6 +25,16 @@ impl Moment {
         }
         let truncated = moment.replace_nanosecond(moment.microsecond() * 1000).map_err(|why| why.to_string())?;
         Ok(Self(truncated))
+    }
+
+    /// The first and the last moment of a day in UTC, such as `2027-01-31`. For a time, both are that time.
+    pub fn day_or_time(text: &str) -> Result<RangeInclusive<Self>, String> {
+        if let Ok(first) = Self::parse(&format!("{text}T00:00:00Z")) {
+            return Ok(first..=Self::parse(&format!("{text}T23:59:59.999999Z"))?);
+        }
+        let neither = |_| format!("{text:?} is neither a day such as 2027-01-31 nor a time such as 2027-01-31T09:00:00Z");
+        let time = Self::parse(text).map_err(neither)?;
+        Ok(time..=time)
     }
 
     /// `2027-01-31 09:00:00.000000`, as a session with time_zone '+00:00' reads it.
@@ -109,6 +121,7 @@ pub struct Span(pub u64);
 impl Span {
     /// A hundred years.
     pub const MAX: Self = Self(3_153_600_000);
+    pub const DAY: Self = Self(86_400);
 
     /// `90s`, `30m`, `8h`, `30d`, `2w`, also with a space and a whole word: `8 hours`. A `+` may come before the number.
     pub fn parse(text: &str) -> Result<Self, String> {
@@ -155,6 +168,14 @@ impl<'de> Deserialize<'de> for Span {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_day_has_two_ends_and_a_time_has_one() {
+        let ends = |text: &str| Moment::day_or_time(text).map(|all| [all.start().to_sql(), all.end().to_sql()]);
+        assert_eq!(ends("2027-01-31").expect("a day"), ["2027-01-31 00:00:00.000000", "2027-01-31 23:59:59.999999"]);
+        assert_eq!(ends("2027-01-31T10:00:00+01:00").expect("a time"), ["2027-01-31 09:00:00.000000"; 2]);
+        assert!(ends("2027-02-31").is_err() && ends("2027-01-31T09:00").is_err());
+    }
 
     #[test]
     fn a_time_is_stored_in_utc_and_truncated() {

@@ -57,6 +57,9 @@ pub const BODY_BYTES_MAX: usize = 256 * 1024;
 /// Largest body of a batch of requests, in bytes, and its largest number of items.
 pub const BATCH_BYTES_MAX: usize = 4 * 1024 * 1024;
 pub const BATCH_ITEMS_MAX: usize = 1_000;
+/// A larger promotion is sent and decided in steps, because each transaction and each call has a time limit. By default, a round takes
+/// as many requests.
+pub const PROMOTION_STEP: usize = 100;
 /// Highest priority; each step moves a request five minutes ahead, so overtaking is bounded at 45 minutes.
 pub const PRIORITY_MAX: u8 = 9;
 /// The start of the `reason` of each revoke of an offboard. Release 0.7.0 knows such a revoke by it.

@@ -204,7 +204,7 @@ impl PartitionWish {
 
     fn secrets_over(&self, current: &Patterns) -> Patterns {
         let secret = self.secret_values.as_ref().unwrap_or(&current.secret).clone();
-        Patterns { secret, plain: self.plain_values.as_ref().unwrap_or(&current.plain).clone() }
+        Patterns { secret, plain: self.plain_values.as_ref().unwrap_or(&current.plain).clone(), ..Patterns::default() }
     }
 
     fn listing(&self, current: Option<&Listing>, problems: &mut Vec<InputError>) -> Option<Listing> {

@@ -17,6 +17,9 @@ import { sentence } from "muster/words.js";
  * @typedef {{unapplied?: boolean, rolled_back?: boolean, other_image?: boolean, anyway?: boolean}} Overruled
  */
 
+/** The services in one call, which has a time limit. By default, a round takes as many. */
+const STEP = 100;
+
 /** The states that a person can overrule, each with the member that does so. */
 const OVERRULE = [
   { state: "unapplied", member: "unapplied", text: "Include what is not applied…" },
@@ -53,7 +56,7 @@ function offersOf({ service, request }) {
 }
 
 /**
- * One call admits all changes, so they share a round.
+ * One call admits many changes, so they share a round.
  * @param {ReturnType<typeof offersOf>} offers
  * @param {string} reason
  * @returns {Promise<Notice>} what has happened
@@ -64,7 +67,14 @@ async function send(offers, reason) {
 
   const items = chosen.map(({ key, request: { subject_id, target_key, change } }) => withChange(
     { idempotency_key: key, action: "change", subject_id, target_key, sequence_of_place: true, reason: reason || undefined }, change));
-  const { results } = await post("requests/batch", `{"requests":[${items.join(",")}]}`);
+  const results = [];
+  for (let start = 0; start < items.length; start += STEP) {
+    const answer = await post("requests/batch", `{"requests":[${items.slice(start, start + STEP).join(",")}]}`).catch((error) => {
+      if (start === 0) throw error;
+      throw new Error(`Muster has answered for only ${start} of ${items.length} services. Try again; no service is sent twice.`);
+    });
+    results.push(...answer.results);
+  }
 
   const waiting = [];
   const proposed = [];

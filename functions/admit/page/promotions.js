@@ -62,9 +62,15 @@ function decisionForm({ promotion_id, hash, services }) {
 
   const form = writingForm([covered, field("Comment", comment, "(optional; the requester sees it)")], buttons, async (verdict) => {
     const decide = async () => {
-      /** @type {Promotion} */
-      const after = await post(`promotions/${promotion_id}/decisions`, { verdict, hash, comment: comment.value.trim() });
-      const decided = after.services.filter((one) => own.some((before) => before.proposal_id === one.proposal_id));
+      /** @param {string | null} named @returns {Promise<Promotion>} */
+      const send = (named) => post(`promotions/${promotion_id}/decisions`, { verdict, hash: named, comment: comment.value.trim() });
+      const shown = new Set(own.map((one) => one.proposal_id));
+      let after = await send(hash);
+      // The new hash must not cover a service that the person has not seen.
+      while (after.is_partly_decided && after.hash && after.services.every((one) => !one.may_decide || shown.has(one.proposal_id))) {
+        after = await send(after.hash);
+      }
+      const decided = after.services.filter((one) => shown.has(one.proposal_id));
       const left = decided.filter((one) => one.may_decide || one.status === "REFUSED");
       if (left.length > 0) return failed(`Your decision does not count for ${left.map((one) => one.service).join(", ")}.`);
       return succeeded(`Muster has recorded your ${verdict === "approve" ? "approval" : "denial"} of ${count}.`);

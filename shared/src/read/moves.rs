@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::decide::values::order::{Mark, Stage};
 use model::moment::Moment;
+use model::paths::Move;
 use model::rows::FromRow;
 use model::state::{MoveEvidence, MoveState};
 use serde_json::json;
@@ -100,6 +101,16 @@ const LIST_TO_PATHS: &str = select_moves!(
     STRAIGHT_JOIN file_move moved FORCE INDEX (idx_move_to) ON moved.new_path = asked.path",
     "moved.state <> {MoveState::Half}"
 );
+
+const LIST_PATHS: &str = sql!(
+    "/* moves.list_paths */ SELECT old_path, new_path FROM file_move FORCE INDEX (idx_move_state) \
+    WHERE project = ? AND target_branch = ? AND state <> {MoveState::Half}"
+);
+
+/// The old and the new path of each sure or doubtful move.
+pub async fn all_paths(store: &Store, project: &str, branch: &str) -> Result<Vec<Move>, StoreError> {
+    store.rows(LIST_PATHS, (project, branch)).await
+}
 
 fn oldest_first(mut moves: Vec<FileMove>) -> Vec<FileMove> {
     moves.sort_by_key(|moved| moved.id);

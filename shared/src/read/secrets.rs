@@ -1,14 +1,15 @@
 //! The patterns that say what is secret. A stored value can be older than its pattern, so each reader applies the present ones.
+//! Its file can have moved since, so the patterns of the later paths apply too.
 
 use std::collections::BTreeMap;
 
 use model::secrets::{Audience, Patterns, stored};
 
 use crate::error::StoreError;
+use crate::read::moves;
 use crate::store::Store;
 
-const READ_PATTERNS: &str =
-    "/* secrets.read_patterns */ SELECT partition_key, secret_patterns FROM merge_partition WHERE secret_patterns IS NOT NULL";
+const READ_PATTERNS: &str = "/* secrets.read_patterns */ SELECT partition_key, secret_patterns, project, target_branch FROM merge_partition WHERE secret_patterns IS NOT NULL";
 
 /// By the key of the partition.
 #[derive(Debug, Default)]
@@ -17,8 +18,12 @@ pub struct AllPatterns(BTreeMap<String, Patterns>);
 impl AllPatterns {
     pub async fn read(store: &Store) -> Result<Self, StoreError> {
         let mut all = BTreeMap::new();
-        for (partition, patterns) in store.rows::<(String, String)>(READ_PATTERNS, ()).await? {
-            all.insert(partition, serde_json::from_str(&patterns)?);
+        for (partition, patterns, project, branch) in store.rows::<(String, String, String, String)>(READ_PATTERNS, ()).await? {
+            let mut patterns: Patterns = serde_json::from_str(&patterns)?;
+            if patterns.names_files() {
+                patterns = patterns.before_moves(&moves::all_paths(store, &project, &branch).await?);
+            }
+            all.insert(partition, patterns);
         }
         Ok(Self(all))
     }

@@ -86,6 +86,11 @@ pub async fn locked_out(store: &Store, names: &[&str]) -> Result<BTreeSet<String
     Ok(names.iter().filter(|name| locked.contains(&Party::named(name))).map(|name| (*name).to_owned()).collect())
 }
 
+/// As [`read_locked`], in a trip of its own.
+pub(crate) async fn locked_among(tx: &mut Tx<'_>, parties: &BTreeSet<Party>) -> Result<BTreeSet<Party>, StoreError> {
+    Ok(tx.look_one::<Party>(READ_LOCKED, (json!(parties).to_string(),)).await?.into_iter().collect())
+}
+
 pub(crate) async fn is_any_locked(tx: &mut Tx<'_>, parties: &[Party]) -> Result<bool, StoreError> {
     Ok(!tx.look_one::<Party>(READ_LOCKED, (json!(parties).to_string(),)).await?.is_empty())
 }

@@ -15,16 +15,14 @@ const BYTES_MAX: usize = 4 * 1024 * 1024;
 struct Packet {
     texts: Vec<String>,
     of: Vec<&'static str>,
+    bytes: usize,
 }
 
 impl Packet {
     fn push(&mut self, text: String, of: &'static str) {
+        self.bytes += text.len();
         self.texts.push(text);
         self.of.push(of);
-    }
-
-    fn bytes(&self) -> usize {
-        self.texts.iter().map(String::len).sum()
     }
 }
 
@@ -61,7 +59,7 @@ impl Tx<'_> {
 
     /// Opens the transaction. The packet starts with BEGIN if the transaction has not begun.
     fn open_packet(&mut self) -> Packet {
-        if self.open() { Packet { texts: vec![BEGIN.to_owned()], of: vec![BEGIN] } } else { Packet::default() }
+        if self.open() { Packet { texts: vec![BEGIN.to_owned()], of: vec![BEGIN], bytes: BEGIN.len() } } else { Packet::default() }
     }
 
     async fn answers(&mut self, packet: Packet, trip: Trip) -> Result<Answers, StoreError> {
@@ -132,7 +130,7 @@ impl Tx<'_> {
             // The error names the write that changed another number of rows.
             let named = if sql == packet::EXPECT_KEPT { write } else { sql };
             let text = packet::text((sql, params)).inspect_err(|_| self.phase = Phase::Failed)?;
-            if packet.bytes() + text.len() > BYTES_MAX
+            if packet.bytes + text.len() > BYTES_MAX
                 && let Err(refusal) = self.flush(&mut packet, &mut answers).await
             {
                 return Ok(Err(refusal));
@@ -152,7 +150,7 @@ impl Tx<'_> {
 
     /// Sends the packet, and adds the answer to each of its statements.
     async fn flush(&mut self, packet: &mut Packet, answers: &mut Vec<StatementResult>) -> Result<(), Refusal> {
-        let Packet { texts, of } = std::mem::take(packet);
+        let Packet { texts, of, .. } = std::mem::take(packet);
         if !texts.is_empty() {
             answers.extend(packet::run(self.conn, &texts).await.map_err(|(at, error)| (of[at], error))?);
         }

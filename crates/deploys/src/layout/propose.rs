@@ -156,8 +156,8 @@ pub fn propose(whole: &Table) -> Result<Option<String>, String> {
 
 /// `table` is that of the proposal.
 fn check(table: &Table) -> Result<(), String> {
-    if let Some(flaw) = table.flaws.iter().find(|flaw| flaw.image.is_none()) {
-        return Err(flaw.words.clone());
+    if let Some(flaw) = table.flaws.iter().find(|flaw| flaw.image().is_none()) {
+        return Err(flaw.in_words());
     }
 
     let mut environments = BTreeMap::<Option<&str>, BTreeSet<&String>>::new();

@@ -171,6 +171,9 @@ impl<'p> Planner<'p> {
         if let Some(obstacle) = &service.obstacle {
             return Err(obstacle.clone());
         }
+        if let Some(flaw) = &service.flaw {
+            return Err(flaw.in_words());
+        }
 
         // A version that is in both environments can use the place of one that is not, and then says all about it.
         let mut seen = Vec::new();

@@ -110,9 +110,9 @@ impl Pairing<'_> {
 
         let read = || sources.iter().chain(&destinations).flat_map(|chain| &chain.files);
         let has_image = |name: &str| part.service().is_some() || lines.iter().any(|line| line.row.key.contains(&format!("[name={name}]")));
-        let concerns = |flaw: &&Flaw| read().any(|path| *path == flaw.path) && flaw.image.as_deref().is_none_or(has_image);
+        let concerns = |flaw: &&Flaw| read().any(|path| *path == flaw.path) && flaw.image().is_none_or(has_image);
         if let Some(flaw) = self.table.flaws.iter().find(concerns) {
-            service.obstacle = Some(flaw.words.clone());
+            service.flaw = Some(flaw.clone());
         }
 
         for &destination in &destinations {

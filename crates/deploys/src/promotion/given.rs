@@ -1,6 +1,7 @@
 //! Finds the edits that give a service the version that a job names. They go where a promotion would write.
 
 mod images;
+mod obstacle;
 mod writing;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,6 +17,7 @@ use crate::app_version::is_empty;
 use crate::file::Files;
 use crate::services::{self, UnclearName};
 use crate::table::{Known, Table};
+use obstacle::Obstacle;
 pub use writing::NewVersion;
 
 /// What a job asks for.
@@ -45,9 +47,6 @@ pub struct Planned {
     pub edits: Vec<FileEdit>,
     pub notes: BTreeSet<String>,
 }
-
-/// Whether the rules allow an edit of this place also with `create`.
-pub type MayCreate<'m> = &'m dyn Fn(&FileEdit) -> bool;
 
 /// One service with its parts, in one environment.
 pub struct Deploy<'d> {
@@ -106,27 +105,19 @@ impl<'d> Deploy<'d> {
         self.table.is_file_of(path, |service| self.services.contains_key(service))
     }
 
-    pub fn plan(&self, files: &Files<'_>, may_create: MayCreate<'_>) -> Result<Planned, Unplanned> {
+    pub fn plan(&self, files: &Files<'_>) -> Result<Planned, Unplanned> {
         self.services.values().try_for_each(|service| check(service, files)).map_err(|why| self.refusal(why))?;
 
         let image = images::choose(self, files)?;
-        let planned = writing::plan(&image, self.given, files, may_create).map_err(|why| self.refusal(why))?;
+        let planned = writing::plan(&image, self.given, files).map_err(|why| self.refusal(why))?;
         if !planned.edits.iter().all(|file| (self.may_read)(&file.path)) {
             return Err(Unplanned::Forbidden);
         }
         Ok(planned)
     }
 
-    fn refusal(&self, mut why: String) -> Unplanned {
-        let mut hidden = Vec::from_iter(self.paths().into_iter().filter(|path| !(self.may_read)(path)));
-        hidden.sort_by_key(|path| std::cmp::Reverse(path.len()));
-        for path in hidden {
-            why = why.replace(&path, "(a file that you may not read)");
-            for name in self.table.known.outlines.get(&path).iter().flat_map(|outline| outline.new_names.values()) {
-                why = why.replace(&format!("name: {name} "), "the new name ");
-            }
-        }
-        Unplanned::Refused(why)
+    fn refusal(&self, obstacle: Obstacle) -> Unplanned {
+        Unplanned::Refused(obstacle.in_words_for(self.given.environment, self.may_read))
     }
 }
 
@@ -156,14 +147,17 @@ fn own_files(table: &Table) -> Vec<OwnFile<'_>> {
     files
 }
 
-fn check(service: &Service, files: &Files<'_>) -> Result<(), String> {
+fn check(service: &Service, files: &Files<'_>) -> Result<(), Obstacle> {
     for path in service.sides.iter().flatten().flatten() {
-        check_readable(path, files, service.presence.is_some())?;
+        check_readable(path, files, service.presence.is_some()).map_err(|cause| Obstacle::InFiles { paths: vec![path.clone()], cause })?;
     }
     if let Some((path, Lacking { environment, .. })) = service.lacking.first_key_value() {
-        return Err(format!("{environment} has no file of its own; add {path} by a commit"));
+        return Err(Obstacle::NoOwnFile { environment: environment.clone(), path: path.clone() });
     }
-    service.obstacle.clone().map_or(Ok(()), Err)
+    if let Some(cause) = service.obstacle.clone() {
+        return Err(Obstacle::InFiles { paths: service.paths().into_iter().collect(), cause });
+    }
+    service.flaw.clone().map_or(Ok(()), |flaw| Err(Obstacle::Flaw(flaw)))
 }
 
 #[cfg(test)]

@@ -14,7 +14,7 @@ use crate::doubts::FollowedChart;
 use crate::file_names::lock_of;
 use crate::layout::Part;
 use crate::services::{self, UnclearName};
-use crate::table::{Key, Line, Table};
+use crate::table::{Flaw, Key, Line, Table};
 use crate::versions::{may_be_version, whole_value, without_name};
 
 #[derive(Debug, Clone, Copy)]
@@ -54,6 +54,8 @@ pub struct Service {
     pub(super) followed_charts: BTreeSet<FollowedChart>,
     /// Why Muster cannot tell what to copy.
     pub(super) obstacle: Option<String>,
+    /// Of a file that one of both environments reads. It is an obstacle too.
+    pub(super) flaw: Option<Flaw>,
     pub(super) doubts: Doubts,
     pub(super) notes: BTreeSet<String>,
 }

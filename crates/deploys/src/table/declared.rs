@@ -9,9 +9,8 @@ use edits::images::{ImageRef, KeyKind};
 use edits::{Action, Edit, Step};
 use model::decide::values::Kept;
 use model::decide::values::environments::Row;
-use model::paths::SERVICES_FILE;
 
-use super::{Cell, Flaw, Key, Known, Layers, Line, empty_tags};
+use super::{Cell, Flaw, FlawCause, Key, Known, Layers, Line, empty_tags};
 use crate::layout::{Chain, Part, folder_of, with_stars};
 use crate::leaves::{INNER, keys_of, place_at};
 use crate::outline::{is_set_by_kustomize, kustomize_image};
@@ -217,10 +216,8 @@ impl<'k> Resolver<'k> {
 
         // A later folder can add a container with the old name.
         let has_later_image = same_image.iter().any(|other| other.position > position && folder_of(other.path) != folder_of(renamed_by));
-        let path = entry.path;
-        let words =
-            format!("images[name={name}] of {path} matches no image, because {renamed_by} renames it; write name: {new_name} there");
-        (!has_later_image).then(|| Flaw { path: path.to_owned(), image: Some(name.to_owned()), words })
+        let cause = FlawCause::IdleEntry { image: name.to_owned(), renamed_by: renamed_by.clone(), new_name: new_name.clone() };
+        (!has_later_image).then(|| Flaw { path: entry.path.to_owned(), cause })
     }
 
     /// A kustomization that builds on the folder of another environment gets versions from files that its list lacks.
@@ -229,9 +226,8 @@ impl<'k> Resolver<'k> {
             for base in self.known.outlines.get(path).iter().flat_map(|outline| &outline.bases) {
                 let is_in_base = |file: &String| folder_of(file) == base && self.known.outlines.contains_key(file);
                 if part.chains.iter().flat_map(|other| &other.files).any(is_in_base) && !chain.files.iter().any(is_in_base) {
-                    let environment = &chain.environment;
-                    let words = format!("{path} builds on {base}, so {SERVICES_FILE} must also list the files there for {environment}");
-                    self.flaws.insert(Flaw { path: path.clone(), image: None, words });
+                    let cause = FlawCause::UnlistedBase { base: base.clone(), environment: chain.environment.clone() };
+                    self.flaws.insert(Flaw { path: path.clone(), cause });
                 }
             }
         }

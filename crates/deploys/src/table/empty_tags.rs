@@ -6,7 +6,7 @@ use edits::Step;
 use edits::images::{KeyKind, is_image_tag};
 use model::decide::values::Kept;
 
-use super::{Cell, Flaw, Key, Known, Layers, Line};
+use super::{Cell, Flaw, FlawCause, Key, Known, Layers, Line};
 use crate::app_version::{self, is_empty};
 use crate::file_names::is_kustomization;
 use crate::outline::Outline;
@@ -35,8 +35,8 @@ pub(super) fn resolve(known: &Known, by_path: &BTreeMap<&str, Vec<usize>>, line:
         let is_empty_tag = is_tag(&cell.value) && is_empty(&key(&cell.value).value) && !has_digest;
         if chart.is_unknown {
             let own = &key(&cell.value).path;
-            let words = format!("an empty tag in {own} stands for the appVersion of {path}, which Muster cannot read; correct that chart");
-            flaws.extend(is_empty_tag.then(|| Flaw { path: own.clone(), image: None, words }));
+            let cause = FlawCause::UnreadableChart { chart: path.clone() };
+            flaws.extend(is_empty_tag.then(|| Flaw { path: own.clone(), cause }));
             continue;
         }
 

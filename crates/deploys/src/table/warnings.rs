@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use model::paths::SERVICES_FILE;
+
 use super::Table;
 
 /// Sentences of one kind.
@@ -11,10 +13,75 @@ const NAMED_MAX: usize = 10;
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Flaw {
     pub path: String,
+    pub cause: FlawCause,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum FlawCause {
+    /// An empty tag stands for the version of this chart.
+    UnreadableChart { chart: String },
+    /// The list of the environment lacks the files of this folder.
+    UnlistedBase { base: String, environment: String },
+    /// An entry of `images` has a name that an earlier file has replaced.
+    IdleEntry { image: String, renamed_by: String, new_name: String },
+    /// The templates of this chart may take another default for the empty tag.
+    OtherDefault { chart: String, key: String },
+    /// The file has a patch that the table has not applied.
+    UnappliedPatch { is_listed: bool },
+}
+
+/// The path, if the reader may know it.
+pub(crate) fn shown_path<'p>(path: &'p str, may_read: &dyn Fn(&str) -> bool) -> &'p str {
+    if may_read(path) { path } else { "(a file that you may not read)" }
+}
+
+impl Flaw {
     /// `None`: it concerns all images of the file.
-    pub image: Option<String>,
-    /// A sentence without its full stop.
-    pub words: String,
+    pub fn image(&self) -> Option<&str> {
+        match &self.cause {
+            FlawCause::IdleEntry { image, .. } => Some(image),
+            FlawCause::UnreadableChart { .. }
+            | FlawCause::UnlistedBase { .. }
+            | FlawCause::OtherDefault { .. }
+            | FlawCause::UnappliedPatch { .. } => None,
+        }
+    }
+
+    /// A sentence without its full stop, for a reader of all files of the table.
+    pub fn in_words(&self) -> String {
+        self.in_words_for(&|_| true)
+    }
+
+    /// It has nothing of the files that the reader may not read.
+    pub fn in_words_for(&self, may_read: &dyn Fn(&str) -> bool) -> String {
+        let path = &self.path;
+        if !may_read(path) {
+            return format!("a file that you may not read does not fit {SERVICES_FILE}; `muster doctor` names the cause");
+        }
+        match &self.cause {
+            FlawCause::UnreadableChart { chart } => {
+                let chart = shown_path(chart, may_read);
+                format!("an empty tag in {path} stands for the appVersion of {chart}, which Muster cannot read; correct that chart")
+            }
+            FlawCause::UnlistedBase { base, environment } => {
+                format!("{path} builds on {base}, so {SERVICES_FILE} must also list the files there for {environment}")
+            }
+            FlawCause::OtherDefault { chart, key } => {
+                let chart = shown_path(chart, may_read);
+                format!("the templates of {chart} do not show that an empty {key} stands for its appVersion; set a tag to see a version")
+            }
+            FlawCause::UnappliedPatch { is_listed } => {
+                let cure =
+                    if *is_listed { "give its target the name of one object".to_owned() } else { format!("list it in {SERVICES_FILE}") };
+                format!("Muster shows no version that the patch in {path} may override; {cure}")
+            }
+            FlawCause::IdleEntry { image, renamed_by, new_name } => {
+                let name = if may_read(renamed_by) { format!("name: {new_name}") } else { "the new name".to_owned() };
+                let renamed_by = shown_path(renamed_by, may_read);
+                format!("images[name={image}] of {path} matches no image, because {renamed_by} renames it; write {name} there")
+            }
+        }
+    }
 }
 
 impl Table {
@@ -29,14 +96,18 @@ impl Table {
                 .push(format!("{path}: {cause}. Muster shows no version that this file could set, and does not promote its service."));
         }
 
-        let flaws = self.flaws.iter().map(|flaw| format!("{}.", flaw.words)).collect();
+        let flaws = self.flaws.iter().map(|flaw| format!("{}.", flaw.in_words())).collect();
         [first_of(unreadable, "files cannot be read"), first_of(flaws, "files do not fit the layout")].concat()
     }
 
-    /// As [`Self::warnings`], with the slips of the layout itself. The table must have all files of the branch.
-    pub fn all_warnings(&self) -> Vec<String> {
+    /// Sentences about the parts of the layout that fit nothing. The table must have all files of the branch.
+    pub fn slips(&self) -> Vec<String> {
         let slips = self.known.layout.as_ref().map(|layout| layout.slips(&self.known.outlines)).unwrap_or_default();
-        [first_of(slips, "parts of the layout fit nothing"), self.warnings()].concat()
+        first_of(slips, "parts of the layout fit nothing")
+    }
+
+    pub fn all_warnings(&self) -> Vec<String> {
+        [self.slips(), self.warnings()].concat()
     }
 }
 

@@ -132,13 +132,6 @@ fn matches(pattern: &Step, step: &Step) -> bool {
 }
 
 impl Rule {
-    /// Whether the rule covers this place, but refuses an edit of it that has `create`.
-    pub fn forbids_create(&self, FileEdit { path, edit }: &FileEdit) -> bool {
-        let patterns = self.key_steps();
-        let is_covered = self.has_path(path) && patterns.iter().any(|pattern| pattern.fit(&edit.at).is_some());
-        is_covered && !patterns.iter().any(|pattern| pattern.names_each_item(&edit.at))
-    }
-
     /// Whether the rule covers these places. `None`: a whole file.
     pub fn has_places(&self, places: Option<&[Edit]>) -> bool {
         let patterns = self.key_steps();

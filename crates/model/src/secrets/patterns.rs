@@ -1,6 +1,6 @@
 //! The patterns by which a team says what is secret and what is not. They overrule the guess.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use edits::Step;
 use serde::{Deserialize, Serialize};
@@ -21,6 +21,9 @@ const SINGLE_FILES_MAX: usize = 10;
 pub struct Patterns {
     pub secret: Vec<String>,
     pub plain: Vec<String>,
+    /// Only for a reader of the past. By the earlier path of a file: the keys that are secret at its later paths.
+    #[serde(skip)]
+    pub of_later_paths: BTreeMap<String, BTreeSet<String>>,
 }
 
 /// What the patterns say about a value.
@@ -32,7 +35,7 @@ pub(super) enum Declared {
 
 impl Patterns {
     /// Only the guess decides.
-    pub const NONE: &'static Self = &Self { secret: Vec::new(), plain: Vec::new() };
+    pub const NONE: &'static Self = &Self { secret: Vec::new(), plain: Vec::new(), of_later_paths: BTreeMap::new() };
 
     /// For a trusted audience. [`InFile::read_by`] names another one.
     pub fn in_file<'f>(&'f self, path: &'f str, origin: Origin) -> InFile<'f> {
@@ -75,6 +78,33 @@ impl Patterns {
         self
     }
 
+    /// Whether any secret pattern depends on a path.
+    pub fn names_files(&self) -> bool {
+        self.secret.iter().any(|text| file_and_key(text).0.is_some_and(|file| file != "**"))
+    }
+
+    /// What is secret at a new path is also secret in the past of the file, at all its old paths.
+    #[must_use]
+    pub fn before_moves(mut self, moves: &[Move]) -> Self {
+        let mut old_paths: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+        for (old, new) in moves {
+            old_paths.entry(new.as_str()).or_default().push(old.as_str());
+        }
+
+        for text in &self.secret {
+            let (Some(file), key) = file_and_key(text) else { continue };
+            let mut open: Vec<&str> = old_paths.keys().copied().filter(|new| covers(file, new)).collect();
+            while let Some(path) = open.pop() {
+                for &old in old_paths.get(path).into_iter().flatten() {
+                    if self.of_later_paths.entry(old.to_owned()).or_default().insert(key.to_owned()) {
+                        open.push(old);
+                    }
+                }
+            }
+        }
+        self
+    }
+
     /// One sentence for each mistake. A pattern that matches nothing would leave a secret visible.
     pub fn problems(&self) -> Vec<InputError> {
         let mut problems = Vec::new();
@@ -102,7 +132,7 @@ impl InFile<'_> {
         }
         let spellings = spellings(at);
         let is_inside = |key: &[Pattern]| spellings.iter().any(|names| names.windows(key.len()).any(|part| fits(key, part)));
-        if self.keys(&self.patterns.secret).any(|key| is_inside(&key)) {
+        if self.secret_keys().any(|key| is_inside(&key)) {
             return Some(Declared::Secret);
         }
         self.keys(&self.patterns.plain).any(|key| is_end(&key, &spellings)).then_some(Declared::Plain)
@@ -121,7 +151,7 @@ impl InFile<'_> {
         let ends_with_name = |key: Vec<Pattern>| {
             key.iter().rfind(|part| part.as_str() != "value").is_some_and(|last| last.as_str() != "*" && last.matches_name(name))
         };
-        if self.keys(&self.patterns.secret).any(ends_with_name) {
+        if self.secret_keys().any(ends_with_name) {
             return Some(Declared::Secret);
         }
         self.declared(&[Step::Key(name.to_owned())])
@@ -130,7 +160,12 @@ impl InFile<'_> {
     /// Whether a word of the text is a part of a secret key.
     pub(super) fn may_name_secret(self, text: &str) -> bool {
         let words = || text.split(|c: char| !c.is_alphanumeric() && !"_-".contains(c)).map(|word| word.trim_start_matches('-'));
-        self.keys(&self.patterns.secret).flatten().any(|part| part.as_str() != "*" && words().any(|word| part.matches_name(word)))
+        self.secret_keys().flatten().any(|part| part.as_str() != "*" && words().any(|word| part.matches_name(word)))
+    }
+
+    fn secret_keys(self) -> impl Iterator<Item = Vec<Pattern>> {
+        let of_later_paths = self.patterns.of_later_paths.get(self.path).into_iter().flatten();
+        self.keys(&self.patterns.secret).chain(of_later_paths.map(|key| parts(key)))
     }
 
     /// The keys of the patterns for this file.

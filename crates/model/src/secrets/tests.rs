@@ -175,7 +175,7 @@ fn the_value_decides_if_the_name_leaves_a_doubt() {
 
 fn patterns(secret: &str, plain: &str) -> Patterns {
     let list = |text: &str| text.split_whitespace().map(str::to_owned).collect();
-    Patterns { secret: list(secret), plain: list(plain) }
+    Patterns { secret: list(secret), plain: list(plain), ..Patterns::default() }
 }
 
 #[test]
@@ -235,7 +235,7 @@ fn a_pattern_reaches_into_maps_lists_and_texts() {
 fn a_pattern_that_would_match_nothing_is_refused() {
     for text in ["", ".", "a.yaml:", ":a", "apps/**", "a.yaml", ".env", "a,b", "a.yaml pin", "pin=1", "../a:b", "**.pin", "^pin", "a[0].b"]
     {
-        assert_eq!(Patterns { secret: vec![text.to_owned()], plain: Vec::new() }.problems().len(), 1, "{text}");
+        assert_eq!(Patterns { secret: vec![text.to_owned()], ..Patterns::default() }.problems().len(), 1, "{text}");
     }
     assert_eq!(patterns("a", "a").problems().len(), 1);
 }
@@ -265,9 +265,20 @@ fn a_secret_pattern_follows_moved_files() {
     ] {
         let secret = (0..other_patterns).map(|number| format!("key{number}")).chain([pattern.to_owned()]).collect();
         let moves: Vec<_> = (0..files).map(|number| (format!("a/{number}.yaml"), format!("{folder}/{number}.yaml"))).collect();
-        let after = Patterns { secret, plain: Vec::new() }.after_moves(&moves);
+        let after = Patterns { secret, ..Patterns::default() }.after_moves(&moves);
         assert_eq!(after.secret[other_patterns..].join(" "), expected);
         assert_eq!(after.problems(), []);
         assert_eq!(after.clone().after_moves(&moves), after);
     }
+}
+
+#[test]
+fn a_pattern_for_a_new_path_also_hides_the_value_at_each_earlier_path() {
+    let moves = [("first", "second"), ("second", "vault/last"), ("vault/last", "second"), ("other", "plain")];
+    let moves = moves.map(|(old, new)| (format!("{old}.yaml"), format!("{new}.yaml")));
+    let patterns = Patterns { secret: vec!["vault/:door".to_owned()], ..Patterns::default() }.before_moves(&moves);
+    let hides = |path: &str, key: &str| is_secret(&at(key), &json!("open"), patterns.in_file(path, Origin::OutsideSecret));
+
+    assert_eq!(["first.yaml", "second.yaml", "other.yaml"].map(|path| hides(path, "door")), [true, true, false]);
+    assert!(!hides("first.yaml", "window"));
 }

@@ -9,8 +9,9 @@ use api::accesses::ReturningAccess;
 use api::admissions::{ItemResult, ItemResults, NewRequests};
 use api::problems::Conflict;
 use model::input_error::InputError;
-use model::request::{self, BATCH_BYTES_MAX, BATCH_ITEMS_MAX, BODY_BYTES_MAX, other_than_json, text_of};
+use model::request::{self, BATCH_BYTES_MAX, BATCH_ITEMS_MAX, BODY_BYTES_MAX, PROMOTION_STEP, other_than_json, text_of};
 use serde::Deserialize;
+use serde::de::IgnoredAny;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
 use shared::transactions::admit::{Member, MemberAnswer, Terms, Topic, admit_or_rehearse, topics_of, with_earlier_refusals};
@@ -29,6 +30,16 @@ use crate::web::problems;
 #[derive(Deserialize)]
 struct Keyed {
     idempotency_key: String,
+}
+
+#[derive(Deserialize)]
+struct Changing {
+    change: Promoting,
+}
+
+#[derive(Deserialize)]
+struct Promoting {
+    promotion: Option<IgnoredAny>,
 }
 
 /// Result of one item: the status and the body that `POST /requests` would answer.
@@ -59,8 +70,8 @@ pub(crate) async fn admit(state: &AdmitState, caller: &Caller, request: &Request
         }
 
         let sent: Vec<&RawValue> = positions.iter().map(|at| items[*at]).collect();
-        let (answers, of_only_item) = admit_part(state, caller, until, &sent, api_request.as_deref(), dry_run).await;
-        afterwards = of_only_item.filter(|_| items.len() == 1);
+        let asked = if dry_run && items.len() == 1 { Some(&mut afterwards) } else { None };
+        let answers = admit_part(state, caller, until, &sent, api_request.as_deref(), dry_run, asked).await;
         results.resize(start + part.len(), Value::Null);
         for (at, answer) in positions.into_iter().zip(answers) {
             results[at] = json!(result(answer, key_in(items[at])));
@@ -77,14 +88,20 @@ fn invites_retry(result: &Value) -> bool {
 /// Number of items for the next part; at least one.
 fn part_of(items: &[&RawValue]) -> usize {
     let mut bytes = 0;
+    let mut promoted = 0;
     let fitting = items.iter().take_while(|item| {
         bytes += item.get().len();
-        bytes <= PART_BYTES
+        promoted += usize::from(is_promoted(item));
+        bytes <= PART_BYTES && promoted <= PROMOTION_STEP
     });
     fitting.count().max(1)
 }
 
-/// The answer to each item, in their order. A dry run of one item also gives what would return after it.
+fn is_promoted(item: &RawValue) -> bool {
+    serde_json::from_str::<Changing>(item.get()).is_ok_and(|item| item.change.promotion.is_some())
+}
+
+/// The answer to each item, in their order. `afterwards` gets what would return after the first item.
 async fn admit_part(
     state: &AdmitState,
     caller: &Caller,
@@ -92,7 +109,8 @@ async fn admit_part(
     items: &[&RawValue],
     api_request: Option<&str>,
     dry_run: bool,
-) -> (Vec<Option<ItemAnswer>>, Option<Vec<ReturningAccess>>) {
+    afterwards: Option<&mut Option<Vec<ReturningAccess>>>,
+) -> Vec<Option<ItemAnswer>> {
     let mut answers: Vec<Option<ItemAnswer>> = Vec::with_capacity(items.len());
     let mut members: Vec<(usize, Member)> = Vec::new();
     for (at, item) in items.iter().enumerate() {
@@ -119,10 +137,9 @@ async fn admit_part(
             state.start_round(outcome).await;
         }
     }
-    let mut afterwards = None;
-    if let (true, [member], [Ok(Ok(outcome))]) = (dry_run, &members[..], &outcomes[..]) {
+    if let (Some(afterwards), Some(member), Some(Ok(Ok(outcome)))) = (afterwards, members.first(), outcomes.first()) {
         match Box::pin(returning::after(state, caller, &member.request, outcome)).await {
-            Ok(states) => afterwards = states,
+            Ok(states) => *afterwards = states,
             Err(problem) => outcomes[0] = Err(problem),
         }
     }
@@ -149,7 +166,7 @@ async fn admit_part(
     for (at, answer) in positions.into_iter().zip(decided) {
         answers[at] = Some(answer);
     }
-    (answers, afterwards)
+    answers
 }
 
 /// Reads the branch for the requests whose refusals it may change, and admits them again.

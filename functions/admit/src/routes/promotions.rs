@@ -3,12 +3,16 @@
 mod rolled_back;
 mod seen;
 
+use std::time::Instant;
+
 use adapters::Request;
+use api::sent_promotions::SentPromotion;
 use model::ids::{OperationId, ProposalId};
+use model::request::PROMOTION_STEP;
 use pipeline::promotions::end_rolled_back;
-use shared::read::values::promotions;
-use shared::transactions::admit::MEMBERS_MAX;
-use shared::transactions::admit::proposals::{Decide, DecideTogether};
+use shared::read::partitions::{Partition, with_removed};
+use shared::read::values::promotions::{self, StoredPart};
+use shared::transactions::admit::proposals::{Decide, DecideOutcome, DecideTogether};
 
 use crate::AdmitState;
 use crate::caller::Caller;
@@ -23,8 +27,9 @@ pub(crate) async fn show(state: &AdmitState, caller: &Caller, id: &str) -> Answe
     answer::ok(&seen(state, &sight, id).await?.answer)
 }
 
-/// One decision counts for each service that the caller may decide.
+/// One decision counts for each service that the caller may decide. If the time of the call is too short, the answer says so.
 pub(crate) async fn decide(state: &AdmitState, caller: &Caller, id: &str, request: &Request) -> Answered {
+    let begun = Instant::now();
     let (verdict, hash, comment) = decisions::read(request)?;
     let sight = Sight::of(state, caller).await?;
     let Seen { answer: promotion, to_decide } = seen(state, &sight, id).await?;
@@ -40,35 +45,63 @@ pub(crate) async fn decide(state: &AdmitState, caller: &Caller, id: &str, reques
     let ids: Vec<&str> = to_decide.keys().map(String::as_str).collect();
     let parts = promotions::of_ids(&state.store, &ids).await.map_err(problems::store)?;
     let ended = Box::pin(end_rolled_back(&state.store, &parts)).await.map_err(problems::store)?;
+    let partitions = with_removed(&state.store).await.map_err(problems::store)?;
 
-    let mut all = Vec::new();
-    for stored in &parts {
-        all.push(Decide {
-            proposal: ProposalId::from(&stored.id),
-            actor: caller.principal.clone(),
-            person: person.clone(),
-            groups: caller.identity.groups.clone(),
-            verdict,
-            hash: to_decide[stored.id.as_str()].clone(),
-            comment: comment.clone(),
-            operation: OperationId::new(),
-            terms: state.admissions.terms(),
-        });
-    }
-    let mut refusals = Vec::new();
-    for some in all.chunks(MEMBERS_MAX) {
-        let outcomes = Box::pin(state.store.run(&DecideTogether(some))).await.map_err(problems::store)?;
-        for (decision, outcome) in some.iter().zip(outcomes) {
-            refusals.extend(decisions::act_on(state, request, decision, outcome).await.err());
+    let decision = |stored: &&StoredPart| Decide {
+        proposal: ProposalId::from(&stored.id),
+        actor: caller.principal.clone(),
+        person: person.clone(),
+        groups: caller.identity.groups.clone(),
+        verdict,
+        hash: to_decide[stored.id.as_str()].clone(),
+        comment: comment.clone(),
+        operation: OperationId::new(),
+        terms: state.admissions.terms(),
+    };
+    let mut decided: Vec<(Decide, DecideOutcome)> = Vec::new();
+    for step in steps(&parts, &partitions) {
+        // The rest of the time is for one more step, and for the answer.
+        let has_stored = decided.iter().any(|(_, outcome)| is_stored(outcome));
+        if has_stored && begun.elapsed() > state.call_limit / 2 {
+            break;
+        }
+        let some: Vec<Decide> = step.iter().map(decision).collect();
+        let outcomes = Box::pin(state.store.run(&DecideTogether(&some))).await;
+        match outcomes {
+            Ok(outcomes) => decided.extend(some.into_iter().zip(outcomes)),
+            Err(_) if has_stored => break,
+            Err(error) => return Err(problems::store(error)),
         }
     }
 
+    let count = decided.len();
+    let mut refusals = Vec::new();
+    for (decision, outcome) in decided {
+        refusals.extend(decisions::act_on(state, request, &decision, outcome).await.err());
+    }
+
     // Otherwise something has changed, and the answer shows what has become of each service.
-    if refusals.len() == all.len()
+    if refusals.len() == count
         && ended == 0
         && let Some(refusal) = refusals.pop()
     {
         return Err(refusal);
     }
-    answer::ok(&seen(state, &sight, &promotion.promotion_id).await?.answer)
+    let after = seen(state, &sight, &promotion.promotion_id).await?.answer;
+    answer::ok(&SentPromotion { is_partly_decided: count < parts.len(), ..after })
+}
+
+/// One list for each transaction. Services that fit into one merge request stay together.
+fn steps<'p>(parts: &'p [StoredPart], partitions: &[Partition]) -> Vec<Vec<&'p StoredPart>> {
+    let mut steps = Vec::new();
+    for partition in partitions {
+        let own: Vec<&StoredPart> = parts.iter().filter(|stored| stored.partition_key == partition.key).collect();
+        let size = PROMOTION_STEP.max(partition.settings.limits.max_requests as usize);
+        steps.extend(own.chunks(size).map(<[&StoredPart]>::to_vec));
+    }
+    steps
+}
+
+fn is_stored(outcome: &DecideOutcome) -> bool {
+    matches!(outcome, DecideOutcome::Counted { .. } | DecideOutcome::Approved(_) | DecideOutcome::Denied | DecideOutcome::Refused { .. })
 }

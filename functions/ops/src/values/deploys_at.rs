@@ -14,6 +14,7 @@ use model::ids::TargetKey;
 use model::rules::Identity;
 use pipeline::forge::ProjectRef;
 use pipeline::relay::Relay;
+use shared::read::secrets::AllPatterns;
 
 use super::plan_promotion::read_reach;
 use crate::answer::{Answered, OpsAnswer};
@@ -26,14 +27,20 @@ const ROWS_BYTES_MAX: usize = 3_000_000;
 pub async fn run(relay: &Relay, event: Event, caller: Option<&Identity>) -> Answered {
     let asked: DeploysAt = event.read()?;
     let target = valid("target_key", TargetKey::parse(asked.target_key.as_str()))?;
-    let reach = read_reach(&relay.store, caller, &target).await?;
+    let mut reach = read_reach(&relay.store, caller, &target).await?;
+    let patterns = AllPatterns::read(&relay.store).await?;
+    for partition in &mut reach.partitions {
+        partition.settings.secrets = patterns.of(partition.key.as_str()).clone();
+    }
 
     let head = Box::pin(head::at(relay, &reach.home, &asked.time)).await?;
     let mut answer = PastDeploys { partition: reach.home.key.to_string(), head: head.clone(), ..PastDeploys::default() };
     let Some(commit) = &head.commit else { return Ok(OpsAnswer::done(&answer)) };
 
     let project = ProjectRef::of(&reach.home.settings);
-    let (table, layout_problem) = Box::pin(files::table(&relay.store, project.at(&*relay.forge, commit), &reach)).await?;
+    let at = project.at(&*relay.forge, commit);
+    let (mut table, layout_problem) = Box::pin(files::table(&relay.store, at, &reach)).await?;
+    Box::pin(files::hide_unsure(&relay.store, at, &mut table)).await?;
     let all = rows::of(&table, &reach);
     let count = all.len();
 

@@ -5,13 +5,13 @@ use std::collections::BTreeSet;
 use api::named_deploys::{PlanDeploy, PlannedDeploy, WHICH_IMAGE};
 use api::values::NoValue;
 use deploys::promotion::given::{Deploy, Given, NewVersion, Planned, Unplanned, table_of};
-use model::ids::TargetKey;
+use model::ids::{Principal, RequestKey, TargetKey};
 use model::request::FileEdit;
 use model::rules::Identity;
 use pipeline::forge::ProjectRef;
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
-use shared::read::rules::rule_sets;
+use shared::read::values::rollbacks;
 
 use super::get::refused;
 use super::plan_promotion::reach::Reach;
@@ -21,7 +21,9 @@ use crate::event::{Event, valid};
 
 /// `caller` is `None` for an operator.
 pub async fn run(relay: &Relay, event: Event, caller: Option<&Identity>) -> Answered {
+    let sender = caller.map_or_else(|| event.actor(), |caller| Some(caller.principal.clone()));
     let asked: PlanDeploy = event.read()?;
+    let key = valid("idempotency_key", asked.idempotency_key.as_deref().map(RequestKey::parse).transpose())?;
     let target = valid("target_key", TargetKey::parse(asked.target_key.as_str()))?;
     let version = valid("version", NewVersion::parse(&asked.version))?;
     let given = Given { service: &asked.service, environment: &asked.environment, image: asked.image.as_deref(), version };
@@ -49,12 +51,28 @@ pub async fn run(relay: &Relay, event: Event, caller: Option<&Identity>) -> Answ
     // The newest commits can change the layout, and with it the files of the service.
     for _ in 0..ATTEMPTS {
         match Box::pin(plan_at_head(relay, &mut all, &own, given, &deploy, &paths)).await? {
-            Attempt::Planned(planned) => return Ok(OpsAnswer::done(&planned)),
+            Attempt::Planned(mut planned) => {
+                if let (Some(sender), Some(key)) = (&sender, &key) {
+                    repeat_first_run(relay, sender, key, &mut planned.edits).await?;
+                }
+                return Ok(OpsAnswer::done(&planned));
+            }
             Attempt::NeedsFiles(more) => paths.extend(more),
             Attempt::HasOtherLayout => {}
         }
     }
     Ok(other_layout())
+}
+
+/// The first run may have added a key that the file has now. A second run must still send the same request.
+async fn repeat_first_run(relay: &Relay, sender: &Principal, key: &RequestKey, planned: &mut [FileEdit]) -> Answered<()> {
+    let Some(sent) = rollbacks::sent(&relay.store, sender, key).await? else { return Ok(()) };
+    for file in planned {
+        if let Some(first) = sent.edits().iter().find(|first| first.path == file.path && edits::collide(&first.edit, &file.edit)) {
+            file.edit.create = first.edit.create;
+        }
+    }
+    Ok(())
 }
 
 enum Attempt {
@@ -85,9 +103,6 @@ async fn plan_at_head(
         return Ok(Attempt::HasOtherLayout);
     }
 
-    let sets = rule_sets(&relay.store).await?;
-    let may_create = |file: &FileEdit| !sets.iter().flat_map(|set| &set.rules.rules).any(|rule| rule.forbids_create(file));
-
     let problem = recorded.layout_problem;
     let attempt = with_files(all, own, recorded.known, paths, &read.texts, |known, files| {
         let table = table_of(known);
@@ -96,7 +111,7 @@ async fn plan_at_head(
         if !deploy.paths().is_subset(paths) {
             return Ok(Attempt::NeedsFiles(deploy.paths()));
         }
-        let Planned { edits, notes } = deploy.plan(files, &may_create)?;
+        let Planned { edits, notes } = deploy.plan(files)?;
         let warning = problem.iter().map(|problem| format!("Warning: {problem}"));
         Ok(Attempt::Planned(PlannedDeploy { commit, edits, notes: warning.chain(notes).collect() }))
     });

@@ -6,7 +6,7 @@ use clap::Args;
 use model::ids::Principal;
 use model::moment::Moment;
 use model::state::AccessStatus;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
@@ -55,6 +55,7 @@ pub struct Accesses {
 pub async fn accesses(client: &Client, wanted: Accesses, screen: &Screen) -> Result<(), Failure> {
     let end = wanted.expires_before.map(|when| from_now(&when)).transpose();
     let end = end.map_err(|why| Failure::new(Kind::Usage, format!("--expires-before {why}")))?;
+    let has_at = wanted.at.is_some();
     // For the API, a day in `at` means only its end.
     let (at, since, until) = match wanted.at {
         Some(day) if Moment::parse(&day).is_err() => (None, Some(day.clone()), Some(day)),
@@ -70,7 +71,7 @@ pub async fn accesses(client: &Client, wanted: Accesses, screen: &Screen) -> Res
         ("until", until),
         ("expires_before", end),
     ];
-    let all = all_pages(client, &filters).await?;
+    let mut all = all_pages(client, &filters, if has_at { "--at" } else { "--since" }).await?;
     for behind in &all.behind {
         screen.progress(&behind.to_string());
     }
@@ -87,10 +88,14 @@ pub async fn accesses(client: &Client, wanted: Accesses, screen: &Screen) -> Res
         put(&access_table(&all, &filters));
         return Ok(());
     }
-    let mut found = all.accesses;
     let served = Served::for_labels(client).await;
-    found.iter_mut().for_each(|access| served.add_label(access));
-    let shown = screen.typed_answer(&Value::Array(found), |found: Vec<Access>, screen| {
+    all.accesses.iter_mut().for_each(|access| served.add_label(access));
+    // A list has no room for the gaps. Programs expect a list after `--at`.
+    if screen.is_json() && is_period(&filters) && !has_at {
+        screen.answer(&json!(all), |_| {});
+        return Ok(());
+    }
+    let shown = screen.typed_answer(&Value::Array(all.accesses), |found: Vec<Access>, screen| {
         match (screen.is_terminal(), is_period(&filters)) {
             (false, false) => return screen.table(&HEADINGS_FOR_PROGRAMS, found.iter().map(row_for_programs)),
             (false, true) => {

@@ -1,5 +1,7 @@
 //! `muster approve` and `muster deny`. A decision names the hash of what the owner saw, so it counts for no other content.
 
+use std::collections::BTreeSet;
+
 use api::proposals::{NewDecision, ProposalAnswer};
 use api::sent_promotions::{SentPromotion, SentService};
 use clap::Args;
@@ -78,13 +80,24 @@ async fn decide_promotion(
         agreed("this decides the promotion", async || Ok(question)).await?;
     }
 
-    let hash = decide.hash.map_or(hash, |hash| hash.to_lowercase());
-    let body = json!(NewDecision { verdict: verdict.to_string(), hash, comment: decide.comment });
+    let shown: BTreeSet<&Option<String>> = own.iter().map(|service| &service.proposal_id).collect();
     let path = format!("{}/decisions", promotions::path(&promotion.promotion_id));
-    let decided: Answer<SentPromotion> = client.read(Call { method: Method::POST, body: Some(&body), ..Call::get(path) }).await?;
+    let mut hash = decide.hash.map_or(hash, |hash| hash.to_lowercase());
+    let decided = loop {
+        let body = json!(NewDecision { verdict: verdict.to_string(), hash, comment: decide.comment.clone() });
+        let decided: Answer<SentPromotion> =
+            client.read(Call { method: Method::POST, body: Some(&body), ..Call::get(path.clone()) }).await?;
+
+        // The new hash must not cover a service that the person has not seen.
+        let are_shown = decided.services.iter().all(|service| !service.may_decide || shown.contains(&service.proposal_id));
+        match decided.hash.clone() {
+            Some(of_rest) if decided.is_partly_decided && are_shown => hash = of_rest,
+            _ => break decided,
+        }
+    };
 
     let mut services: Vec<&SentService> = decided.services.iter().collect();
-    services.retain(|service| own.iter().any(|before| before.proposal_id == service.proposal_id));
+    services.retain(|service| shown.contains(&service.proposal_id));
     screen.answer(&decided.json, |screen| {
         screen.say("");
         services.iter().for_each(|service| screen.say(&promotions::state(service, screen)));

@@ -100,5 +100,8 @@ fn row(one: &Answer<ProposalAnswer>, screen: &Screen) -> Vec<String> {
         row.push(Label::of(&one.json).after(&(describe::what(&one.action, &one.subject_id, &one.target_key) + &attributes)));
     }
     row.extend([requester(one).to_owned(), approvals(one), since(&one.created_at)]);
+    if !screen.is_terminal() {
+        row.extend(one.promotion.as_ref().map(|promotion| promotion.id.clone()));
+    }
     row
 }

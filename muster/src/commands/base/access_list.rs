@@ -31,9 +31,15 @@ pub fn is_period(filters: &[(&'static str, Option<String>)]) -> bool {
 
 /// All accesses that fit the filters, as the server wrote them. A partition is behind if any page says so.
 ///
+/// `since_option` is the option that has given the filter `since`.
+///
 /// # Errors
 /// If a call fails.
-pub async fn all_pages(client: &Client, filters: &[(&'static str, Option<String>)]) -> Result<AccessPage<Value>, Failure> {
+pub async fn all_pages(
+    client: &Client,
+    filters: &[(&'static str, Option<String>)],
+    since_option: &'static str,
+) -> Result<AccessPage<Value>, Failure> {
     let mut all = AccessPage {
         accesses: Vec::new(),
         next_cursor: None,
@@ -43,10 +49,7 @@ pub async fn all_pages(client: &Client, filters: &[(&'static str, Option<String>
         is_unknown_target: false,
         gaps: Vec::new(),
     };
-    let value_of = |wanted: &str| filters.iter().find(|(name, _)| *name == wanted).and_then(|(_, value)| value.as_deref());
-    // `--at DAY` sends that day as both ends of a period.
-    let start = if value_of("since") == value_of("until") { "--at" } else { "--since" };
-    let names = [options::OF_LIST, &[("since", start), ("until", "--until")]].concat();
+    let names = [options::OF_LIST, &[("since", since_option), ("until", "--until")]].concat();
     let mut cursor = None;
     loop {
         let mut query: Vec<(&str, String)> = filters.iter().filter_map(|(name, value)| Some((*name, value.clone()?))).collect();

@@ -1,7 +1,7 @@
 //! Sends the requests of a promotion or of its rollback, and waits for them.
 
 use api::admissions::{ItemResult, ItemResults, NewRequest};
-use model::request::{BATCH_ITEMS_MAX, exact_json};
+use model::request::{PROMOTION_STEP, exact_json};
 use reqwest::Method;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
@@ -48,7 +48,7 @@ pub(super) async fn all(
         items.push((outcome, NewRequest { idempotency_key: Some(own_key(&key, &service.service)), ..body }));
     }
 
-    for some in items.chunks_mut(BATCH_ITEMS_MAX) {
+    for some in items.chunks_mut(PROMOTION_STEP) {
         let requests: Vec<&NewRequest> = some.iter().map(|(_, body)| body).collect();
         let batch = json!({ "requests": requests, "dry_run": options.dry_run });
         let call = Call { method: Method::POST, body: Some(&batch), ..Call::get(BATCH_PATH) };

@@ -90,7 +90,7 @@ impl Asked {
                 value
             }
             Self::Table(filters) => {
-                let all = all_pages(client, filters).await?;
+                let all = all_pages(client, filters, "--since").await?;
                 return Ok(answer(StatusCode::OK, "text/csv; charset=utf-8", access_table(&all, filters)));
             }
             Self::Order(event) => client.order(event.clone()).await?,

@@ -1,5 +1,6 @@
 //! `muster set SERVICE --env ENV VERSION`.
 
+use model::paths::SERVICES_FILE;
 use model::rules::FILE;
 use serde_json::json;
 
@@ -64,4 +65,29 @@ async fn a_service_of_a_commit_that_muster_has_not_read_is_found() {
     shop.push("staging/mail", "imageTag: v1\n").await;
     shop.expect("olga", "set mail --env staging v2 --wait", 0, "").await;
     assert_eq!(shop.text("staging/mail"), "imageTag: v2");
+}
+
+#[tokio::test]
+async fn a_second_run_repeats_the_first_one_also_if_a_rule_forbids_a_new_item() {
+    let shop = Shop::new(&[]).await;
+    let layout = "environments: [staging, prod]\nservices:\n- files: ['apps/{service}/base/app.yaml', 'apps/{service}/{environment}/kustomization.yaml']";
+    let base = "kind: Deployment\nmetadata: {name: shop}\nspec: {template: {spec: {containers: [{name: app, image: 'r/shop:v1'}]}}}\n";
+    let rules = "rules:
+  - {name: on-call, paths: apps/, callers: 'person:olga@x.org'}
+  - {name: named, paths: apps/, keys: ['images[name=r/shop].newTag'], callers: 'person:cy@x.org'}
+  - {name: any, paths: apps/, keys: ['images[*].newTag'], callers: 'person:di@x.org'}
+";
+    let overlays = ["staging", "prod"].map(|environment| format!("apps/shop/{environment}/kustomization.yaml"));
+    let mut files = vec![(SERVICES_FILE, layout), (FILE, rules), ("apps/shop/base/app.yaml", base)];
+    files.extend(overlays.iter().map(|path| (path.as_str(), "resources: [../base]\n")));
+    shop.commit(&files).await;
+    shop.journey.world.set_rules(rules).await;
+    shop.expect("olga", "adopt -m setup", 0, "").await;
+
+    for (person, environment) in [("cy", "prod"), ("olga", "staging")] {
+        shop.expect(person, &format!("set shop --env {environment} v2 --key job --wait"), 0, "has inherited this version").await;
+        shop.expect(person, &format!("set shop --env {environment} v2 --key job"), 0, "it was requested before").await;
+    }
+    shop.expect("di", "set shop --env prod v3 --key job --wait", 0, "").await;
+    assert_ne!(shop.run("cy", "set shop --env prod v4 --key job").await.code, Some(0));
 }

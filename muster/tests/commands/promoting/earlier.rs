@@ -84,6 +84,10 @@ async fn a_date_of_a_commit_counts_only_between_two_reads() {
 
     shop.expect("olga", "accesses --at 2999-01-01", 2, "--at: the time is in the future").await;
     shop.expect("olga", "accesses --target bd --since 1h", 0, "Muster knows no target bd").await;
+    let unknown = shop.expect("olga", "accesses --target bd --since 2019-01-01 --until 2019-01-01 --json", 0, "").await.json();
+    assert_eq!(json!([unknown["accesses"], unknown["is_unknown_target"], unknown["gaps"][0]["partition"]]), json!([[], true, "default"]));
+    assert_eq!(shop.expect("olga", "accesses --at 2019-01-01 --json", 0, "").await.json(), json!([]));
+    shop.expect("olga", "accesses --since 2999-01-01 --until 2999-01-01", 2, "--since: the time is in the future").await;
     shop.expect("olga", "accesses --at 2019-01-01 --csv", 0, "NOT COMPLETE: The records of the partition default").await;
     shop.expect("olga", &format!("deploys --at {seen:.10}"), 0, "cart\tprod\tv2").await;
 }
@@ -104,4 +108,26 @@ async fn the_records_of_a_target_are_complete_only_from_its_adoption() {
     assert_eq!(today.out.split('\t').count(), 12, "a day has the column for the end");
     let since = shop.expect("olga", &format!("accesses --target db --since {adopted}"), 0, "ann\tdb").await;
     assert!(!since.err.contains("complete"), "{since:?}");
+}
+
+#[tokio::test]
+async fn a_secret_pattern_for_the_new_path_of_a_file_hides_its_past() {
+    let shop = Shop::new(&[("prod/cart", "imageTag: v1\n"), ("prod/mail", "imageTag: v7\n")]).await;
+    let request = shop.send("olga", &format!("set {} imageTag=v4711 --wait", path("prod/cart"))).await;
+    let then = shop.watched_time().await;
+    let (old, new, text) = (path("prod/cart"), path("prod/basket"), "imageTag: v4711\n");
+    shop.journey.forge.push_as("dora", "main", &[(old.as_str(), None), (new.as_str(), Some(text))], "Move").await.expect("a push");
+    shop.expect("olga", "adopt -m read", 0, "").await;
+    let readers = [format!("deploys --at {then}"), format!("show {request}"), "log".to_owned()];
+    for line in &readers {
+        shop.expect("olga", line, 0, "v4711").await;
+    }
+
+    shop.expect("olga", &format!("partition set default --secret {new}:imageTag -m hide"), 0, "").await;
+
+    for line in &readers {
+        let done = shop.expect("olga", &format!("{line} --json"), 0, "").await;
+        assert!(!done.out.contains("v4711"), "{line}: {done:?}");
+    }
+    shop.expect("olga", &readers[0], 0, "mail\tprod\tv7").await;
 }

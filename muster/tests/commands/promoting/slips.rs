@@ -161,3 +161,19 @@ async fn a_wrong_order_that_an_older_release_has_stored_does_not_stay_in_force()
     shop.expect("olga", "adopt -m upgrade", 0, "").await;
     shop.expect("olga", "deploys", 0, "guesses the services from the paths").await;
 }
+
+#[tokio::test]
+async fn a_path_is_no_slip_while_the_reader_has_not_listed_the_files() {
+    let shop = Shop::declaring(&INHERITING).await;
+    let world = &shop.journey.world;
+    world.sql("DELETE FROM file_outline", ()).await;
+    shop.expect("olga", "deploys", 0, "fits no file").await;
+
+    let unread = "INSERT INTO unread_work (project, target_branch, kind, number, step, since_sha, since_at, before_sha, after_sha, files, \
+            found_at, due_at) \
+        SELECT project, target_branch, 'all_files', 1, 0, head_sha, read_at, head_sha, head_sha, 'null', read_at, '2999-01-01' FROM branch_position";
+    world.sql(unread, ()).await;
+
+    let done = shop.expect("olga", "deploys", 0, "").await;
+    assert!(!done.err.contains("fits no file"), "{done:?}");
+}

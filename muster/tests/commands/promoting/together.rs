@@ -38,6 +38,8 @@ async fn one_command_each_approves_undoes_and_releases_eleven_services() {
     let id = &whole_id[whole_id.len() - 8..];
     let bob = shop.read_as("bob", "me").await;
     assert_eq!((bob["waiting_for_me"].as_u64(), bob["decisions_for_me"].as_u64()), (Some(11), Some(1)));
+    let inbox = shop.expect("bob", "inbox", 0, "").await.out;
+    assert_eq!(Vec::from_iter(inbox.lines().map(|line| line.split('\t').nth(9))), [Some(whole_id.as_str()); 11]);
 
     shop.expect("bob", &format!("approve {id} --yes"), 0, "envs/prod/k/values.yaml imageTag v1 → v2").await;
     shop.expect("ann", &format!("watch {id}"), 0, "MERGED").await;

@@ -275,7 +275,13 @@ impl AccessFilter {
         parameters.extend(before.into_iter().map(Sql::from));
         parameters.extend(chosen);
         parameters.extend(after.map(Sql::from));
-        parameters.extend(self.parameters(own));
+        let mut of_filter = self.parameters(own);
+        // The status needs the end of the period: as a column, and in its condition.
+        if let When::During { until, .. } = self.when {
+            parameters.insert(0, until.into());
+            of_filter.insert(1, until.into());
+        }
+        parameters.extend(of_filter);
         parameters.push(limit.into());
         store.rows::<Columns>(sql, parameters).await
     }

@@ -1,5 +1,7 @@
 //! Proposals with their contents and decisions.
 
+use std::collections::BTreeMap;
+
 use api::lists::Listed;
 use model::ids::{OperationId, ProposalId, SubjectId, TargetKey};
 use model::proposal::Content;
@@ -147,12 +149,15 @@ pub async fn read(store: &Store, ids: &[&ProposalId]) -> Result<Vec<ProposalView
     let ids = json!(ids).to_string();
     let mut rows: Vec<ProposalRow> = store.rows(READ_PROPOSALS, (&ids,)).await?;
     rows.sort_unstable_by(|a, b| b.proposal_id.cmp(&a.proposal_id));
-    let decisions: Vec<DecisionView> = store.rows(READ_DECISIONS, (&ids,)).await?;
+    let mut decisions: BTreeMap<ProposalId, Vec<DecisionView>> = BTreeMap::new();
+    for decision in store.rows::<DecisionView>(READ_DECISIONS, (&ids,)).await? {
+        decisions.entry(decision.proposal_id.clone()).or_default().push(decision);
+    }
     let view = |mut row: ProposalRow| {
         Ok(ProposalView {
             content: from_json("proposal_view.read", &std::mem::take(&mut row.content))?,
             clearance: from_optional_json("proposal_view.read", row.clearance.take())?,
-            decisions: decisions.iter().filter(|decision| decision.proposal_id == row.proposal_id).cloned().collect(),
+            decisions: decisions.get(&row.proposal_id).cloned().unwrap_or_default(),
             row,
         })
     };

@@ -7,7 +7,7 @@ use model::paths::is_allowed;
 use model::request::Change;
 use model::rules::rights::{About, Act, Rights};
 
-use super::{Branches, keys_of_files};
+use super::{Branches, KnownKey, keys_of_files};
 use crate::StoreError;
 use crate::read::partitions::partitions;
 use crate::read::{spellings, targets};
@@ -20,7 +20,10 @@ pub async fn first_forbidden(
     changes: &[(&TargetKey, &Change)],
 ) -> Result<Vec<Option<String>>, StoreError> {
     let paths: BTreeSet<&str> = changes.iter().flat_map(|(_, change)| change.read_paths()).collect();
-    let keys = keys_of_files(store, &paths).await?;
+    let mut keys: BTreeMap<String, Vec<KnownKey>> = BTreeMap::new();
+    for key in keys_of_files(store, &paths).await? {
+        keys.entry(key.path.clone()).or_default().push(key);
+    }
     let branches = Branches::read(store).await?;
     let mut open = partitions(store).await?;
     open.retain(|one| one.closed_at.is_none());
@@ -48,7 +51,7 @@ pub async fn first_forbidden(
             let act = if is_access { Act::ReadAccessInFile } else { Act::ReadValue };
 
             // As in `GET /values`, the target of a change of the file counts too.
-            let of_changes = keys.iter().filter(|key| key.path == path && is_on_branch(&key.partition_key)).map(|key| &key.target_key);
+            let of_changes = keys.get(path).into_iter().flatten().filter(|key| is_on_branch(&key.partition_key)).map(|key| &key.target_key);
             of_changes.chain([target]).any(|target| rights.may(act, &About::file(&owner.key, target, path)))
         };
         forbidden.push(change.read_paths().into_iter().find(|path| !may_read(path)).map(str::to_owned));

@@ -18,16 +18,13 @@ const FIND_REQUEST: &str =
 const FIND_PROPOSAL: &str =
     "/* rollbacks.find_proposal */ SELECT proposal_id FROM proposal FORCE INDEX (uk_proposal_key) WHERE principal = ? AND request_key = ?";
 
-/// The rollback that this caller has sent with this idempotency key.
+/// The change that this caller has sent with this idempotency key.
 pub async fn sent(store: &Store, principal: &Principal, key: &RequestKey) -> Result<Option<Change>, StoreError> {
-    let change = if let Some(request) = store.first::<OperationId>(FIND_REQUEST, (principal, key)).await? {
-        changes::changes(store, &[&request]).await?.pop().map(|(_, change)| change)
-    } else if let Some(proposal) = store.first::<ProposalId>(FIND_PROPOSAL, (principal, key)).await? {
-        proposal_view::proposal(store, &proposal).await?.and_then(|found| found.content.request.change)
-    } else {
-        None
-    };
-    Ok(change.filter(Change::is_rollback))
+    if let Some(request) = store.first::<OperationId>(FIND_REQUEST, (principal, key)).await? {
+        return Ok(changes::changes(store, &[&request]).await?.pop().map(|(_, change)| change));
+    }
+    let Some(proposal) = store.first::<ProposalId>(FIND_PROPOSAL, (principal, key)).await? else { return Ok(None) };
+    Ok(proposal_view::proposal(store, &proposal).await?.and_then(|found| found.content.request.change))
 }
 
 /// The changes of these pairs of a file and a key on the branch of a partition. In each file, the newest is first.

@@ -2,7 +2,7 @@
 
 use edits::Action;
 use model::decide::values::Kept;
-use model::request::{ChangedPlace, FileEdit};
+use model::request::ChangedPlace;
 use model::secrets::Patterns;
 use places::Places;
 
@@ -29,7 +29,7 @@ fn places() -> Places {
 }
 
 /// `words` has the service, the environment, the version and perhaps an image.
-fn plan(readable: &str, layout: &str, files: &Files<'_>, words: &str, may_create: bool) -> Result<Planned, Unplanned> {
+fn plan(readable: &str, layout: &str, files: &Files<'_>, words: &str) -> Result<Planned, Unplanned> {
     let mut known = Known { layout: ServiceLayout::parse(layout).ok(), ..Known::default() };
     known.read(&files.keys().map(|path| (*path).to_owned()).collect(), files);
     let table = table_of(known);
@@ -38,20 +38,20 @@ fn plan(readable: &str, layout: &str, files: &Files<'_>, words: &str, may_create
     let version = NewVersion::parse(words[2]).unwrap();
     let given = Given { service: words[0], environment: words[1], version, image: words.get(3).copied() };
     let may_read = |path: &str| path.starts_with(readable);
-    Deploy::find(&table, given, &may_read)?.plan(files, &|_: &FileEdit| may_create)
+    Deploy::find(&table, given, &may_read)?.plan(files)
 }
 
 /// A `+` marks a key that is added.
 fn planned_for(readable: &str, layout: &str, texts: &[(&str, &str)], words: &str) -> Result<String, Unplanned> {
     let places = places();
     let files = files_of(texts, &places);
-    let planned = plan(readable, layout, &files, words, true)?;
+    let planned = plan(readable, layout, &files, words)?;
 
     let mut sentences = Vec::new();
     for file in &planned.edits {
         let Action::Set(value) = &file.edit.action else { unreachable!("it only sets keys") };
         let is_new = files[file.path.as_str()].as_ref().unwrap().value(&file.edit) == Kept::Missing;
-        assert!(file.edit.create || !is_new);
+        assert_eq!(file.edit.create, is_new);
         let added = if is_new { "+" } else { "" };
         sentences.push(format!("{} {added}{}={}", file.path, ChangedPlace(Some(&file.edit)).key(), value.as_str().unwrap()));
     }
@@ -187,7 +187,11 @@ fn a_job_needs_only_its_own_file_and_learns_nothing_about_the_others() {
     assert_eq!(unknown.candidates, ["shop"]);
 
     let pinned = [("shop/values.yaml", "image: {tag: v1, digest: 'sha256:a'}"), texts[1]];
-    assert!(refusal(of_job(&pinned, "shop pre v3")).starts_with("(a file that you may not read) image.digest pins"));
+    assert!(refusal(of_job(&pinned, "shop pre v3")).starts_with("a key of a file that you may not read pins"));
+
+    let broken = [("shop/values.yaml", "image: {tag: v1}\nprivate: [\n"), ("shop/pre.yaml", "image: {tag: v2}")];
+    assert!(refusal(planned(HELM, &broken, "shop pre v3")).contains("shop/values.yaml"));
+    assert!(refusal(of_job(&broken, "shop pre v3")).ends_with("an operator sees the cause with --dry-run"));
 }
 
 #[test]
@@ -243,16 +247,15 @@ fn a_job_sees_the_key_of_an_image_whose_name_it_may_not_read() {
 }
 
 #[test]
-fn a_second_run_has_the_edits_of_the_run_that_has_added_an_item() {
+fn a_second_run_differs_only_by_create_from_the_run_that_has_added_an_item() {
     let places = places();
-    let edits = |own: &str, may_create: bool| {
-        let files = files_of(&[BASE, ("shop/pre/kustomization.yaml", own)], &places);
-        plan("", KUSTOMIZE, &files, "shop pre v3", may_create).unwrap().edits
-    };
+    let edits =
+        |own: &str| plan("", KUSTOMIZE, &files_of(&[BASE, ("shop/pre/kustomization.yaml", own)], &places), "shop pre v3").unwrap().edits;
 
-    let added = "images: [{name: r/shop, newTag: v3}]";
-    assert_eq!(edits(added, true), edits("resources: [../base]", true));
-    assert!(!edits(added, false)[0].edit.create);
+    let mut second = edits("images: [{name: r/shop, newTag: v3}]");
+    assert!(!second[0].edit.create);
+    second[0].edit.create = true;
+    assert_eq!(second, edits("resources: [../base]"));
 }
 
 #[test]

@@ -3,15 +3,15 @@
 use edits::images::{ImageRef, KeyKind};
 use edits::{Action, Edit};
 use model::decide::values::{Kept, values_of};
-use model::request::{ChangedPlace, FileEdit};
+use model::request::FileEdit;
 
 use super::images::{Image, is_digest};
-use super::{Given, MayCreate, Planned};
+use super::obstacle::Obstacle;
+use super::{Given, Planned};
 use crate::file::Files;
-use crate::file_names::is_chart;
 use crate::leaves::text_of;
 use crate::promotion::copied::{Copied, is_same_key, is_same_version, is_set, with_partners};
-use crate::promotion::files::read_last;
+use crate::promotion::files::{read_last, read_version};
 use crate::promotion::overrides;
 use crate::promotion::pairs::{Version, Writing};
 
@@ -43,26 +43,34 @@ impl<'v> NewVersion<'v> {
     }
 }
 
-pub(super) fn plan(image: &Image<'_>, given: Given<'_>, files: &Files<'_>, may_create: MayCreate<'_>) -> Result<Planned, String> {
+pub(super) fn plan(image: &Image<'_>, given: Given<'_>, files: &Files<'_>) -> Result<Planned, Obstacle> {
     let environment = given.environment;
     if image.versions.is_empty() {
-        return Err(format!("no file of {environment} has {}; add that key by a commit", image.shown));
+        return Err(Obstacle::NoKey(image.shown.clone()));
     }
 
     let mut planned = Planned::default();
     for version in &image.versions {
-        check_guessed_digest(version, environment, files)?;
-        let keys = with_partners(version, files)?;
+        check_guessed_digest(version, files)?;
+        let keys = read_keys(version, files)?;
         let has_digest_key = keys.iter().any(|key| is_digest(&key.pair.to));
         for key in keys {
             if let Some(new) = new_value(&key, given.version, has_digest_key)? {
-                add(version, &Copied { new: Kept::Value(new.into()), ..key }, environment, files, may_create, &mut planned)?;
+                add(version, &Copied { new: Kept::Value(new.into()), ..key }, environment, files, &mut planned)?;
             }
         }
     }
 
     let edits = planned.edits.iter().filter(|file| !follows_anchor(file, &planned.edits, files)).cloned().collect();
     Ok(Planned { edits, ..planned })
+}
+
+/// The key of the version with its partners. A job learns what is wrong with that key, also if it may not read the other files.
+fn read_keys(version: &Version, files: &Files<'_>) -> Result<Vec<Copied>, Obstacle> {
+    with_partners(version, files).map_err(|cause| match read_version(&version.pair.to, files) {
+        Err(cause) => Obstacle::InFiles { paths: vec![version.pair.to.path.clone()], cause },
+        Ok(_) => Obstacle::InFiles { paths: files.keys().map(|path| (*path).to_owned()).collect(), cause },
+    })
 }
 
 /// Empty if the key is not set.
@@ -74,13 +82,12 @@ fn text_in(kept: &Kept) -> String {
 }
 
 /// `None`: the key stays.
-fn new_value(key: &Copied, NewVersion { tag, digest }: NewVersion<'_>, has_digest_key: bool) -> Result<Option<String>, String> {
+fn new_value(key: &Copied, NewVersion { tag, digest }: NewVersion<'_>, has_digest_key: bool) -> Result<Option<String>, Obstacle> {
     let place = &key.pair.to;
     let old = text_in(&key.old);
-    let named = ChangedPlace(Some(&place.edit)).in_words(&place.path);
     let is_pinned = if is_digest(place) { !old.is_empty() } else { old.contains('@') };
     if is_pinned && digest.is_none() {
-        return Err(format!("{named} pins a digest, so a new tag alone would not change the image; give the version as TAG@DIGEST"));
+        return Err(Obstacle::Pinned(Box::new(place.clone())));
     }
 
     let behind_tag = match digest {
@@ -97,48 +104,34 @@ fn new_value(key: &Copied, NewVersion { tag, digest }: NewVersion<'_>, has_diges
         }
         (_, Some(tag)) => Some(format!("{tag}{behind_tag}")),
         (_, None) if old.is_empty() && has_digest_key => None,
-        (_, None) => return Err(format!("{named} needs a tag; give the version as TAG@DIGEST")),
+        (_, None) => return Err(Obstacle::NeedsTag(Box::new(place.clone()))),
     })
 }
 
-/// Without a layout, Muster cannot override the digest of a shared file.
-fn check_guessed_digest(version: &Version, environment: &str, files: &Files<'_>) -> Result<(), String> {
+fn check_guessed_digest(version: &Version, files: &Files<'_>) -> Result<(), Obstacle> {
     let tag = &version.pair.to;
     let Some(digest) = version.pair.parent().map(|map| map.below("digest").to) else { return Ok(()) };
     if matches!(version.writing, Writing::Layered(_)) || !edits::belong_together(&digest.edit, &tag.edit) {
         return Ok(());
     }
     match read_last(&digest, &version.sides[1], files) {
-        Some((path, value)) if *path != tag.path && is_set(&value) => Err(format!(
-            "{environment} probably inherits a digest from {path}, so a new tag would not change its image; declare the service"
-        )),
+        Some((path, value)) if *path != tag.path && is_set(&value) => Err(Obstacle::GuessedDigest(path.clone())),
         _ => Ok(()),
     }
 }
 
 /// The edit has no condition. The rules of order decide, as for each change of a job.
-fn add(
-    version: &Version,
-    key: &Copied,
-    environment: &str,
-    files: &Files<'_>,
-    may_create: MayCreate<'_>,
-    planned: &mut Planned,
-) -> Result<(), String> {
+fn add(version: &Version, key: &Copied, environment: &str, files: &Files<'_>, planned: &mut Planned) -> Result<(), Obstacle> {
     let (place, value, create) = match &version.writing {
         Writing::Layered(layered) if !layered.own_files.contains(&key.pair.to.path) => {
             let Some(own) = overrides::find(key, layered, files).or_else(|| overrides::find(&only_tag(key)?, layered, files)) else {
-                let inherited = ChangedPlace(Some(&key.pair.to.edit)).in_words(&key.pair.to.path);
-                let last = version.sides[1].last().unwrap_or(&key.pair.to.path);
-                return Err(format!(
-                    "{environment} inherits {inherited}, and no file of its own can override only that value; \
-                     add the override to {last} by a commit"
-                ));
+                let last_file = version.sides[1].last().unwrap_or(&key.pair.to.path).clone();
+                return Err(Obstacle::NoOverride { inherited: Box::new(key.pair.to.clone()), last_file });
             };
             planned.notes.insert(format!("{environment} has inherited this version. From now on, {} overrides it.", own.place.path));
             (own.place, own.value, true)
         }
-        _ => (key.pair.to.clone(), text_in(&key.new).into(), key.old == Kept::Missing || may_have_been_added(key, may_create)),
+        _ => (key.pair.to.clone(), text_in(&key.new).into(), key.old == Kept::Missing),
     };
 
     let FileEdit { path, edit } = place;
@@ -153,12 +146,6 @@ fn add(
         planned.edits.push(FileEdit { path, edit: Edit { action: Action::Set(value), was: None, create, ..edit } });
     }
     Ok(())
-}
-
-/// A job that has added an override must send the same request when it runs again. But a rule may forbid `create` for an item of a list.
-fn may_have_been_added(key: &Copied, may_create: MayCreate<'_>) -> bool {
-    let is_after_other_key = key.layers.places[1].iter().any(|place| place.path != key.pair.to.path && !is_chart(&place.path));
-    is_after_other_key && may_create(&key.pair.to)
 }
 
 /// A kustomization can override the tag of a whole image, but not its text.

@@ -202,7 +202,7 @@ mod tests {
 
     #[test]
     fn a_secret_is_found_in_the_sentences_that_only_older_releases_store() {
-        let patterns = Patterns { secret: vec!["a.yaml:door".to_owned()], plain: Vec::new() };
+        let patterns = Patterns { secret: vec!["a.yaml:door".to_owned()], ..Patterns::default() };
         for (stored, expected) in [
             ("number, and \"4711\" is a text; write KEY:=4711", "number, and (not shown) is a text; write KEY:=(not shown)"),
             ("number, and \"4711x\" is a text; write KEY:=NUMBER", "number, and (not shown) is a text; write KEY:=NUMBER"),
@@ -223,7 +223,7 @@ mod tests {
         let set = |text: &str, at: &[&str], new: &str| refused(text, json!({ "at": at, "set": new })).0.cause;
         let add = |item: &str| serde_json::from_value::<Edit>(json!({ "at": ["args"], "add": item })).expect("an edit");
         let half_of_option = edits::mistakes("a.yaml", "args: [x]", &[&[add("-p4711"), add("x")]]).remove(0).expect("a refusal");
-        let patterns = Patterns { secret: vec!["a.yaml:door".to_owned()], plain: Vec::new() };
+        let patterns = Patterns { secret: vec!["a.yaml:door".to_owned()], ..Patterns::default() };
         for (cause, value) in [
             (Cause::Changed { found: "4711".into(), expected: "47110".into() }, "4711"),
             (Cause::ChangedSincePlan { found: "4711".into(), expected: "47110".into() }, "4711"),

@@ -98,7 +98,8 @@ fn a_secret_is_hidden_under_the_key_of_a_version() {
 
 #[test]
 fn the_patterns_overrule_the_list() {
-    let patterns = Patterns { secret: vec!["image.tag".to_owned()], plain: vec!["logLevel".to_owned(), "hosts".to_owned()] };
+    let patterns =
+        Patterns { secret: vec!["image.tag".to_owned()], plain: vec!["logLevel".to_owned(), "hosts".to_owned()], ..Patterns::default() };
     let value = json!({ "image": { "tag": "v2" }, "logLevel": "debug", "mode": "debug", "hosts": ["a.example"], "replicas": 2 });
     let expected = json!({ "image": { "tag": NOT_SHOWN }, "logLevel": "debug", "mode": NOT_SHOWN, "hosts": ["a.example"], "replicas": 2 });
     assert_eq!(shown(&[], &value, wide("a.yaml", &patterns)), expected);
@@ -106,7 +107,7 @@ fn the_patterns_overrule_the_list() {
 
 #[test]
 fn a_plain_pattern_shows_a_known_secret_only_by_its_name() {
-    let patterns = Patterns { secret: Vec::new(), plain: vec!["env.*".to_owned(), "token".to_owned(), "url".to_owned()] };
+    let patterns = Patterns { plain: vec!["env.*".to_owned(), "token".to_owned(), "url".to_owned()], ..Patterns::default() };
     let value = json!({ "env": { "MODE": "fast", "DB_PASSWORD": "FAKE" }, "token": "blue", "url": "mysql://app:FAKE@db" });
     let expected = json!({ "env": { "MODE": "fast", "DB_PASSWORD": NOT_SHOWN }, "token": "blue", "url": NOT_SHOWN });
     assert_eq!(shown(&[], &value, wide("a.yaml", &patterns)), expected);
@@ -160,7 +161,7 @@ fn a_stored_line_keeps_only_its_harmless_values() {
 
 #[test]
 fn a_name_loses_the_items_that_are_not_harmless() {
-    let patterns = Patterns { secret: Vec::new(), plain: vec!["b.yaml:hosts".to_owned()] };
+    let patterns = Patterns { plain: vec!["b.yaml:hosts".to_owned()], ..Patterns::default() };
     for (subject, expected) in [
         ("a.yaml:env[NEO4J_AUTH=neo4j/FAKE],tag", "a.yaml:env[(not shown)],tag"),
         (r#"a.yaml:hosts["FAKE,]"],b.yaml#1:hosts[db]"#, "a.yaml:hosts[(not shown)],b.yaml#1:hosts[db]"),

@@ -11,7 +11,6 @@ use api::accesses::{Access, AccessPage, Gap};
 use api::lists::Listed;
 use http::header::ACCEPT;
 use model::ids::{PartitionKey, SubjectId, TargetKey};
-use model::moment::Moment;
 use model::state::AccessStatus;
 use serde_json::json;
 use shared::StoreError;
@@ -58,7 +57,7 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
         target: query.either(["target", "target_key"], |text| TargetKey::parse(text).map_err(|why| why.to_string())),
         partition: query.optional("partition", |text| PartitionKey::parse(text).map_err(|why| why.to_string())),
         status: query.one_of("status", AccessStatus::IN_FORCE),
-        expires_before: query.optional("expires_before", |text| moment(text, "T00:00:00Z")),
+        expires_before: query.optional("expires_before", past::start),
         when: When::Now,
         scope: None,
     };
@@ -212,13 +211,6 @@ async fn table(
     table.extend((remarks.is_unknown_target && filter.when != When::Now).then(csv::unknown_target));
     table.extend(rest.map(|next| csv::unfinished(&next, "accesses")));
     Ok(answer::table("accesses.csv", table))
-}
-
-/// A time, or a day, which means this time of the day in UTC.
-fn moment(text: &str, time_of_day: &str) -> Result<Moment, String> {
-    let is_day = text.len() == 10;
-    Moment::parse(&if is_day { format!("{text}{time_of_day}") } else { text.to_owned() })
-        .map_err(|_| format!("{text:?} is neither a day such as 2027-01-31 nor a time such as 2027-01-31T09:00:00Z"))
 }
 
 pub(crate) fn accepts_csv(request: &Request) -> bool {

@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use api::requests::RequestAnswer;
 use api::sent_promotions::RolledBack;
 use model::decide::values::changed::Landed;
-use model::ids::{OperationId, PartitionKey};
+use model::ids::PartitionKey;
 use model::state::OperationStatus;
-use shared::read::values::{self, Branches, Present, rollbacks};
+use shared::read::values::{self, Branches, Followed, Present};
 use shared::{Store, StoreError};
 
 use crate::caller::sight::Sight;
@@ -31,38 +31,58 @@ pub(super) async fn among(
         merged.iter().flat_map(|request| &request.values).map(|value| (value.path.as_str(), value.key.as_str())).collect();
     let present = Present::of_keys(store, &branches, &keys).await?;
 
+    let mut replaced = BTreeSet::new();
     for request in merged {
         let branch = branches.of(&PartitionKey::parse(request.partition.as_str())?);
         let is_by_other = |newest: &Landed| newest.operation_id.as_ref().is_none_or(|id| id.as_str() != request.operation_id);
-        let is_replaced = request.values.iter().filter_map(|value| present.get(branch, &value.path, &value.key)).any(is_by_other);
-        if is_replaced && let Some(rollback) = of_request(store, sight, request).await? {
-            found.insert(request.operation_id.clone(), rollback);
+        if request.values.iter().filter_map(|value| present.get(branch, &value.path, &value.key)).any(is_by_other) {
+            replaced.insert(request.operation_id.as_str());
+        }
+    }
+
+    let followed = values::since_requests(store, &replaced).await?;
+    let mut by_branch: BTreeMap<&str, Vec<(&String, Held<'_>)>> = BTreeMap::new();
+    for (id, values) in &followed {
+        if let Some(held) = Held::of(sight, values) {
+            by_branch.entry(branches.of(&held.own[0].partition_key)).or_default().push((id, held));
+        }
+    }
+
+    for all in by_branch.into_values() {
+        let changes: Vec<Landed> = all.iter().flat_map(|(_, held)| held.own.iter().chain(&held.next)).copied().cloned().collect();
+        let rollbacks: BTreeSet<_> = rollbacks_among(store, &changes).await?.into_iter().map(|one| (one.position(), one.number)).collect();
+        for (id, Held { next, is_in_force, .. }) in all {
+            let are_rollbacks = next.iter().all(|one| rollbacks.contains(&(one.position(), one.number)));
+            if are_rollbacks && let Some(last) = next.iter().max_by_key(|one| one.merged_at) {
+                found.insert(id.clone(), RolledBack { by: last.by(), at: last.merged_at.to_rfc3339(), is_in_force });
+            }
         }
     }
     Ok(found)
 }
 
-async fn of_request(store: &Store, sight: &Sight<'_>, request: &RequestAnswer) -> Result<Option<RolledBack>, StoreError> {
-    let mut own = values::of_merged(store, &OperationId::parse(request.operation_id.as_str())?).await?;
-    own.retain(|value| !value.changes_nothing());
-    let Some(first) = own.first() else { return Ok(None) };
-    if !own.iter().all(|value| sight.reads_values(&value.partition_key, &value.target_key, &value.path)) {
-        return Ok(None);
-    }
+/// A request of which a hold has replaced each value.
+struct Held<'f> {
+    /// At least one.
+    own: Vec<&'f Landed>,
+    next: Vec<&'f Landed>,
+    /// No other change has followed.
+    is_in_force: bool,
+}
 
-    let keys = own.iter().map(|value| (value.path.as_str(), value.key.as_str())).collect();
-    let history = rollbacks::history(store, &first.partition_key, &keys).await?;
-    let mut next = Vec::new();
-    let mut is_in_force = true;
-    for value in &own {
-        let is_later = |change: &&Landed| change.path == value.path && change.key == value.key && change.position() > value.position();
-        let later: Vec<&Landed> = history.iter().filter(is_later).filter(|change| !change.changes_nothing()).collect();
-        let Some(&oldest) = later.last() else { return Ok(None) };
-        next.push(oldest.clone());
-        is_in_force &= later.len() == 1;
+impl<'f> Held<'f> {
+    fn of(sight: &Sight<'_>, values: &'f [Followed]) -> Option<Self> {
+        let mut held = Self { own: Vec::new(), next: Vec::new(), is_in_force: true };
+        for Followed { own, later } in values.iter().filter(|value| !value.own.changes_nothing()) {
+            let mut later = later.iter().filter(|change| !change.changes_nothing());
+            let next = later.next()?;
+            if !next.is_hold || !sight.reads_values(&own.partition_key, &own.target_key, &own.path) {
+                return None;
+            }
+            held.own.push(own);
+            held.next.push(next);
+            held.is_in_force &= later.next().is_none();
+        }
+        if held.own.is_empty() { None } else { Some(held) }
     }
-
-    let rollbacks = rollbacks_among(store, &next).await?;
-    let last = rollbacks.iter().max_by_key(|rollback| rollback.merged_at).filter(|_| rollbacks.len() == next.len());
-    Ok(last.map(|last| RolledBack { by: last.by(), at: last.merged_at.to_rfc3339(), is_in_force }))
 }

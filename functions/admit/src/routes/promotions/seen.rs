@@ -15,7 +15,7 @@ use serde_json::json;
 use shared::read::admit::{proposal_view, requests as stored_requests};
 use shared::read::marks;
 use shared::read::values::promotions::{self, StoredPart};
-use shared::read::values::{self, LISTED_MAX, rollbacks};
+use shared::read::values::{self, Followed, LISTED_MAX};
 use shared::{Store, StoreError};
 
 use super::rolled_back;
@@ -57,11 +57,11 @@ pub(super) async fn seen(state: &AdmitState, sight: &Sight<'_>, id: &str) -> Res
         return Err(problems::too_many_ids());
     }
 
-    let holds = marks::holds(&state.store).await.map_err(problems::store)?;
+    let mut holds = later_holds(&state.store, sight, &requests).await.map_err(problems::store)?;
     let mut services: Vec<SentService> = proposals.iter().map(of_proposal).collect();
     let mut undone = rolled_back::among(&state.store, sight, &requests).await.map_err(problems::store)?;
     for request in &requests {
-        let holds = later_holds(&state.store, sight, request, &holds).await.map_err(problems::store)?;
+        let holds = holds.remove(&request.operation_id).unwrap_or_default();
         services.push(SentService { holds, rolled_back: undone.remove(&request.operation_id), ..of_request(request) });
     }
     services.sort_by(|a, b| (&a.service, a.id()).cmp(&(&b.service, b.id())));
@@ -78,6 +78,7 @@ pub(super) async fn seen(state: &AdmitState, sight: &Sight<'_>, id: &str) -> Res
         requester: requester.clone(),
         created_at: created_at.unwrap_or_default(),
         hash: (!to_decide.is_empty()).then(|| hex::encode(canonical::hash(&json!(to_decide)))),
+        is_partly_decided: false,
         services,
     };
     Ok(Seen { answer, to_decide })
@@ -116,27 +117,32 @@ async fn seen_proposals(state: &AdmitState, sight: &Sight<'_>, parts: &[StoredPa
     proposals::with_values(state, sight, views).await
 }
 
-/// The requests that hold a key of this one, unless another change has come between. So an old id ends no hold of a later incident.
-async fn later_holds(store: &Store, sight: &Sight<'_>, request: &RequestAnswer, all: &[Mark]) -> Result<Vec<String>, StoreError> {
-    let is_in_file = |hold: &&Mark| request.values.iter().any(|value| value.path == hold.path);
-    let mut holds: Vec<&Mark> = all.iter().filter(is_in_file).filter(|hold| sight.may(Act::ReadHold, &About::hold(hold))).collect();
-    if holds.is_empty() {
-        return Ok(Vec::new());
+/// By the id of each request: the requests that hold one of its keys.
+async fn later_holds(store: &Store, sight: &Sight<'_>, requests: &[&RequestAnswer]) -> Result<BTreeMap<String, Vec<String>>, StoreError> {
+    let all = marks::holds(store).await?;
+    let mut by_path: BTreeMap<&str, Vec<&Mark>> = BTreeMap::new();
+    for hold in all.iter().filter(|hold| sight.may(Act::ReadHold, &About::hold(hold))) {
+        by_path.entry(&hold.path).or_default().push(hold);
     }
+    let with_holds = requests.iter().filter(|request| request.values.iter().any(|value| by_path.contains_key(value.path.as_str())));
+    let ids: BTreeSet<&str> = with_holds.map(|request| request.operation_id.as_str()).collect();
 
-    let merged = values::of_merged(store, &OperationId::parse(request.operation_id.as_str())?).await?;
-    let Some(first) = merged.first() else { return Ok(Vec::new()) };
-    let keys = merged.iter().map(|value| (value.path.as_str(), value.key.as_str())).collect();
-    let history = rollbacks::history(store, &first.partition_key, &keys).await?;
+    let mut found = BTreeMap::new();
+    for (id, values) in values::since_requests(store, &ids).await? {
+        let mut holds = BTreeSet::new();
+        for value in &values {
+            let in_file = by_path.get(value.own.path.as_str()).into_iter().flatten();
+            holds.extend(in_file.filter(|hold| follows(hold, value)).map(|hold| hold.operation_id.to_string()));
+        }
+        found.insert(id, Vec::from_iter(holds));
+    }
+    Ok(found)
+}
 
-    let follows = |hold: &Mark, value: &Landed| {
-        let is_between = |change: &Landed| change.position() > value.position() && change.merged_at < hold.created_at;
-        let was_replaced = history.iter().any(|change| !change.is_hold && is_between(change) && hold.touches_value(change));
-        value.partition_key == hold.partition_key && value.merged_at < hold.created_at && hold.touches_value(value) && !was_replaced
-    };
-    holds.retain(|hold| merged.iter().any(|value| follows(hold, value)));
-    let ids: BTreeSet<String> = holds.iter().map(|hold| hold.operation_id.to_string()).collect();
-    Ok(ids.into_iter().collect())
+/// Whether no other change has come between the value and its hold. So an old id ends no hold of a later incident.
+fn follows(hold: &Mark, Followed { own, later }: &Followed) -> bool {
+    let is_between = |change: &Landed| !change.is_hold && change.merged_at < hold.created_at;
+    own.partition_key == hold.partition_key && own.merged_at < hold.created_at && hold.touches_value(own) && !later.iter().any(is_between)
 }
 
 fn name(part: Option<&PartOf>) -> String {

@@ -135,7 +135,9 @@ async fn section(
     let branches = Branches::read(store).await?;
     let view = View::read(store, sight).await?;
     let known: Vec<KnownKey> = known.iter().filter(|key| view.shows_name(key)).cloned().collect();
-    let tables = tables::read(store, sight, &branches, layouts, &known).await?;
+    let mut tables = tables::read(store, sight, &branches, layouts, &known).await?;
+    tables.iter_mut().for_each(|of| of.table.hide_unsure());
+    let layout_problems = layout_problems(store, sight, layouts, &branches, &tables).await?;
     let mut drafts = Vec::new();
     for of in &tables {
         drafts.extend(of.table.lines.iter().flat_map(|line| Draft::all_of(of, line)));
@@ -186,11 +188,17 @@ async fn section(
 
     let orders = tables.iter().filter_map(|of| of.table.known.layout.as_ref()).map(|layout| &layout.environments);
     let ranks = orders.flat_map(|order| order.iter().cloned().zip(0..)).collect();
-    Ok(Section { rows, count, ranks, layout_problems: layout_problems(sight, layouts, &branches, &tables) })
+    Ok(Section { rows, count, ranks, layout_problems })
 }
 
 /// A broken file can be the reason for which a branch has no table. So a caller who may read all values sees its problem without one.
-fn layout_problems(sight: &Sight<'_>, layouts: &ServiceLayouts, branches: &Branches, tables: &[BranchTable<'_>]) -> Vec<String> {
+async fn layout_problems(
+    store: &Store,
+    sight: &Sight<'_>,
+    layouts: &ServiceLayouts,
+    branches: &Branches,
+    tables: &[BranchTable<'_>],
+) -> Result<Vec<String>, StoreError> {
     let mut problems = BTreeMap::new();
     for stored in layouts.iter() {
         let branch = branches.of(&stored.partition_key);
@@ -200,9 +208,18 @@ fn layout_problems(sight: &Sight<'_>, layouts: &ServiceLayouts, branches: &Branc
         }
     }
 
-    // A pattern that fits none of the caller's files may fit a forbidden one.
-    let of_tables = tables.iter().flat_map(|of| if of.is_whole { of.table.all_warnings() } else { of.table.warnings() });
-    problems.into_values().chain(of_tables).collect()
+    let mut problems: Vec<String> = problems.into_values().collect();
+    for of in tables {
+        let stored = layouts.iter().find(|stored| branches.of(&stored.partition_key) == of.branch);
+        // A pattern that fits none of the caller's files may fit a forbidden one.
+        if of.is_whole
+            && let Some(stored) = stored
+        {
+            problems.extend(stored.slips(store, &of.table).await?);
+        }
+        problems.extend(of.table.warnings());
+    }
+    Ok(problems)
 }
 
 /// `shown` gives the value of a key of the table. `overriding` gives the open changes that would add an override to a cell.

@@ -48,7 +48,7 @@ pub(crate) async fn plan(state: &AdmitState, caller: &Caller, request: &Request)
     let view = View::read(store, &sight).await.map_err(problems::store)?;
     let branches = Branches::read(store).await.map_err(problems::store)?;
     let sent = match key {
-        Some(key) => rollbacks::sent(store, &caller.identity.principal, &key).await.map_err(problems::store)?,
+        Some(key) => rollbacks::sent(store, &caller.identity.principal, &key).await.map_err(problems::store)?.filter(Change::is_rollback),
         None => None,
     };
     match (file, operation, service, environment.zip(target)) {

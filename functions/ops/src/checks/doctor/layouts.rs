@@ -18,7 +18,9 @@ pub(super) async fn examine(store: &Store) -> Result<Vec<Check>, StoreError> {
         }
 
         let mut warnings = Vec::from_iter(stored.warning());
-        warnings.extend(stored.table(store).await?.all_warnings());
+        let table = stored.table(store).await?;
+        warnings.extend(stored.slips(store, &table).await?);
+        warnings.extend(table.warnings());
         if !warnings.is_empty() {
             let advice = format!("correct {SERVICES_FILE} or these files; `muster init` checks them in a checkout");
             checks.push(Check::warning(format!("services.{}", stored.partition_key), warnings.join(" ").trim_end_matches('.'), advice));

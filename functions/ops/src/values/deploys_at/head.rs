@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use api::past_deploys::{PastHead, UnseenMove};
 use api::values::NoValue;
-use model::moment::{Moment, Span};
+use model::moment::Moment;
 use pipeline::branch;
 use pipeline::forge::{Commit, ProjectRef};
 use pipeline::relay::Relay;
@@ -19,16 +19,13 @@ use crate::event::{valid, wrong};
 use crate::values::get::refused;
 use crate::values::plan_promotion::unread;
 
-const DAY: Span = Span(24 * 60 * 60);
-
 /// A day means its end in UTC, and today means now.
 fn past_time(text: &str, now: Moment) -> Answered<Moment> {
-    let day = Moment::parse(&format!("{text}T00:00:00Z"));
-    let start = valid("time", day.clone().or_else(|_| Moment::parse(text)))?;
-    if start > now {
+    let (first, last) = valid("time", Moment::day_or_time(text))?.into_inner();
+    if first > now {
         return Err(wrong("time", format!("{text} is in the future")));
     }
-    Ok(if day.is_ok() { start.plus(DAY).plus_us(-1).min(now) } else { start })
+    Ok(last.min(now))
 }
 
 pub(super) async fn at(relay: &Relay, partition: &Partition, time: &str) -> Answered<PastHead> {
@@ -52,7 +49,7 @@ pub(super) async fn at(relay: &Relay, partition: &Partition, time: &str) -> Answ
             let between =
                 relay.forge.commits_between(&project, &before.commit, &after.commit).await.map_err(|error| unread(error.into()))?;
             let commit = by_dates(&between, &after.commit, time).unwrap_or(&before.commit).to_owned();
-            // The records of 0.7.0 do not say on which branch a batch has merged.
+            // A head that Muster knows only from a batch may lie on an earlier target branch.
             if !relay.forge.is_on_target(&project, &commit).await.map_err(|error| unread(error.into()))? {
                 let why =
                     format!("Muster is not sure of the head at that time, and the branch does not contain the probable commit {commit}");

@@ -27,7 +27,14 @@ pub(super) async fn change(connection: &Connection, set: &mut Set, environment: 
 
     let client = Client::connect(connection).await?;
     let to = set.options.which.choose_branch(&client, screen).await?;
-    let order = PlanDeploy { target_key: to.target.clone(), service: set.file.clone(), environment, version, image: set.image.clone() };
+    let order = PlanDeploy {
+        target_key: to.target.clone(),
+        service: set.file.clone(),
+        environment,
+        version,
+        image: set.image.clone(),
+        idempotency_key: set.options.sending.key.clone(),
+    };
     let start = Instant::now();
     let planned = read_plan(&client, &order, &set.options.sending, screen).await.map_err(|failure| to.label.explain(failure))?;
     // The wait for the plan and the wait for the result share the time.

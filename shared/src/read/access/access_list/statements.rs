@@ -114,13 +114,15 @@ macro_rules! end_of_grant {
     };
 }
 
-/// The state at the end of the period. A grant that had ended by then counts as ACTIVE.
+/// The state at the end of the period, which is its parameter. A grant that had ended by then is CLOSED.
 macro_rules! status_in_period {
     () => {
         concat!(
-            "IF(moved.to_status IN ({AccessStatus::Revoking}, {AccessStatus::Failed}) AND COALESCE(",
+            "CASE WHEN ",
             end_of_grant!(),
-            " > moved.at, TRUE), moved.to_status, {AccessStatus::Active})"
+            " < CAST(? AS DATETIME(6)) THEN {AccessStatus::Closed} \
+                WHEN moved.to_status IN ({AccessStatus::Revoking}, {AccessStatus::Failed}) THEN moved.to_status \
+                ELSE {AccessStatus::Active} END"
         )
     };
 }

@@ -7,6 +7,8 @@
 mod read;
 mod together;
 
+use std::collections::BTreeSet;
+
 use model::ids::{OperationId, Principal, ProposalId, SubjectId};
 use model::proposal::Ending;
 use model::rules::stored::RuleSet;
@@ -17,12 +19,10 @@ use serde_json::json;
 use self::read::{Proposal, State};
 pub use self::together::DecideTogether;
 use super::Closing;
-use crate::error::StoreError;
 use crate::packet::{Statement, guarded};
 use crate::read::persons::{by_subjects_account, person_of, same_person};
-use crate::read::standing::{Party, expect_none_locked, is_any_locked};
-use crate::sql::{require, sql};
-use crate::transactions::admit::{Admission, Approved, EXPECT_READ_PARTITION, Member, NotAdmitted, Terms};
+use crate::read::standing::Party;
+use crate::transactions::admit::{Admission, Approved, Member, NotAdmitted, Terms};
 use crate::tx::{Begin, Guarded, Tx, TxResult, outcomes, refuse};
 
 const TAKE_READ_PROPOSAL: &str = "/* decide.take_read_proposal */ \
@@ -57,10 +57,6 @@ const COUNT_OWNERS_APPROVALS: &str = concat!(
 
 const APPROVE_COUNTED_PROPOSAL: &str = "/* decide.approve_counted_proposal */ \
     UPDATE proposal SET status = ?, operation_id = ?, ended_at = CURRENT_TIMESTAMP(6) WHERE proposal_id = ? AND given >= needed";
-
-/// A lock-out deletes approvals. It waits for the lock-out gate, so a plain read is enough.
-const EXPECT_READ_DECISIONS: &str =
-    sql!("/* decide.expect_read_decisions */ SELECT ", require!("COUNT(*) = ?"), " FROM decision WHERE proposal_id = ?");
 
 #[derive(Debug, Clone)]
 pub struct Decide {
@@ -116,7 +112,7 @@ struct Checked<'s> {
 /// The writes of one decision. Those of an admission belong between its two parts.
 struct Writes {
     of_proposal: Vec<Statement>,
-    records_and_guards: Vec<Statement>,
+    records: Vec<Statement>,
 }
 
 /// The present rule of a proposal, and why it lets the person decide.
@@ -145,21 +141,19 @@ impl Guarded for Decide {
 }
 
 impl Decide {
-    async fn checked<'s>(&'s self, tx: &mut Tx<'_>, state: Option<&'s State>) -> Result<Result<Checked<'s>, DecideOutcome>, StoreError> {
-        let Some(state) = state else { return Ok(Err(DecideOutcome::Unknown)) };
-        let allowed = match self.check(state, tx.is_resumed()) {
-            Ok(allowed) => allowed,
-            Err(refusal) => return Ok(Err(refusal)),
-        };
+    /// `locked` has those of its parties that are locked out.
+    fn checked<'s>(&'s self, state: Option<&'s State>, locked: &BTreeSet<Party>, is_resumed: bool) -> Result<Checked<'s>, DecideOutcome> {
+        let state = state.ok_or(DecideOutcome::Unknown)?;
+        let allowed = self.check(state, is_resumed)?;
         let parties = self.parties(state);
-        if is_any_locked(tx, &parties).await? {
-            return Ok(Err(DecideOutcome::LockedOut));
+        if parties.iter().any(|party| locked.contains(party)) {
+            return Err(DecideOutcome::LockedOut);
         }
 
         // A rule that now needs more approvals also applies to open proposals.
         let needed = state.proposal.needed.max(allowed.rule.needed());
         let approvers = state.approvers_with(allowed.rule, &allowed.name);
-        Ok(Ok(Checked { decide: self, state, allowed, parties, needed, approvers }))
+        Ok(Checked { decide: self, state, allowed, parties, needed, approvers })
     }
 
     /// The parties whose lock-outs refuse this decision.
@@ -195,7 +189,7 @@ impl Decide {
         {
             return Err(DecideOutcome::OwnRequest);
         }
-        let found = state.rules.as_ref().and_then(|rules| {
+        let found = state.rules.as_deref().and_then(|rules| {
             let rule = rules.rules.named(&proposal.rule_name)?;
             let own_names = || rule.approvers.iter().filter(|owner| is_decider(owner.as_str()));
             if let Some(listed) = own_names().find(|name| name.folded() == self.person.folded()).or_else(|| own_names().next()) {
@@ -296,9 +290,9 @@ impl<'s> Checked<'s> {
         }
     }
 
-    fn writes(&self, ending: Vec<Statement>, records: Vec<Statement>) -> Writes {
+    fn writes(&self, ending: Vec<Statement>, mut records: Vec<Statement>) -> Writes {
         let Decide { proposal: id, actor, person, groups, verdict, hash, comment, .. } = self.decide;
-        let State { heading, proposal, persons, names, verdicts, .. } = self.state;
+        let State { heading, proposal, .. } = self.state;
         let Allowed { rules, rule, name, group } = &self.allowed;
 
         let owner = group.map_or_else(|| name.clone(), Group::key);
@@ -313,12 +307,7 @@ impl<'s> Checked<'s> {
         if let Some(group) = group {
             more["group"] = group.name().into();
         }
-        let mut rows = records;
-        rows.push(heading.audit((verdict.name(), proposal.version), actor, comment, ProposalStatus::Open, more));
-        rows.push((EXPECT_READ_PARTITION, (&heading.partition_key, proposal.partition_version).into()));
-        rows.extend(expect_none_locked(&self.parties));
-        rows.push(names.expect_as_read(persons));
-        rows.push((EXPECT_READ_DECISIONS, (verdicts.len() + 1, id).into()));
-        Writes { of_proposal, records_and_guards: rows }
+        records.push(heading.audit((verdict.name(), proposal.version), actor, comment, ProposalStatus::Open, more));
+        Writes { of_proposal, records }
     }
 }

@@ -31,6 +31,14 @@ async fn a_period_has_each_role_that_overlaps_it() {
     let end_of_ben = all[3]["ended_at"].as_str().expect("an end");
     assert!(times[1].as_str() < end_of_ben && end_of_ben < times[2].as_str(), "{end_of_ben}");
 
+    let statuses = async |query: String| {
+        let listed = scene.list(OLGA, &format!("since={}{query}", times[0])).await.body["accesses"].clone();
+        json!(Vec::from_iter(listed.as_array().expect("a list").iter().map(|access| &access["status"])))
+    };
+    assert_eq!(statuses(String::new()).await, json!(["CLOSED", "CLOSED", "ACTIVE", "CLOSED"]));
+    assert_eq!(statuses(format!("&until={}", times[1])).await, json!(["ACTIVE", "ACTIVE"]));
+    assert_eq!(statuses("&status=ACTIVE&target=db".to_owned()).await, json!(["ACTIVE"]));
+
     let second_merge = all[1]["since"].as_str().expect("a time");
     for (query, expected) in [
         (format!("until={}", times[0]), &[][..]),

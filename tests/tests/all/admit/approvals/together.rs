@@ -79,3 +79,33 @@ async fn a_value_that_is_sent_again_stays_in_its_promotion() {
     let parts: Vec<u64> = world.rows("SELECT COUNT(*) FROM promotion_part GROUP BY promotion_id", ()).await;
     assert_eq!(parts, [2]);
 }
+
+mod costly {
+    use model::request::PROMOTION_STEP;
+
+    use super::*;
+    use crate::http::Api;
+
+    #[tokio::test]
+    async fn a_call_without_time_decides_what_fits_into_one_merge_request() {
+        for (max_requests, after_each_call) in [(100, &[100, 101][..]), (101, &[101])] {
+            let world = World::new().await;
+            world.set_rules(DEPLOYS).await;
+            world.sql("UPDATE merge_partition SET max_requests = ?", (max_requests,)).await;
+            for service in 0..=PROMOTION_STEP {
+                world.proposed(&person(ANN), deploy(service, true)).await;
+            }
+            let path = format!("/promotions/{}", world.scalar::<String>("SELECT MIN(promotion_id) FROM promotion_part", ()).await);
+            let api = Api::of(&world).without_time_for_batches();
+
+            let mut promotion = api.call(&person(BOB), "GET", &path, None).await.body;
+            for &waiting in after_each_call {
+                let decision = json!({ "verdict": "approve", "hash": promotion["hash"] });
+                promotion = api.call(&person(BOB), "POST", &format!("{path}/decisions"), Some(&decision)).await.body;
+                assert_eq!(world.count("merge_batch_request").await, waiting);
+                assert_eq!(promotion["is_partly_decided"].as_bool(), (waiting == 100).then_some(true));
+            }
+            world.assert_invariants().await;
+        }
+    }
+}

@@ -178,11 +178,12 @@ pub fn would_replace(new: &[&Mark], member: &[&Mark], all: &[Mark]) -> bool {
 
 /// The open proposals that the new change ends, each with the ruling.
 pub fn proposals<'m>(new: &[&Mark], all: impl Others<'m>) -> Vec<(&'m Mark, Ruling)> {
-    let open = by_change(all.all().iter().filter(|mark| mark.stage() == Stage::Proposed));
-    if open.is_empty() {
+    // Most changes meet no proposal. Each of many changes must not sort all proposals.
+    if !new.iter().flat_map(|mark| all.near(&mark.path, mark.each_place())).any(|other| other.stage() == Stage::Proposed) {
         return Vec::new();
     }
     let rulings = rulings(new, all);
+    let open = by_change(all.all().iter().filter(|mark| mark.stage() == Stage::Proposed && rulings.contains_key(&mark.operation_id)));
     let end = |proposal: Marked<'m>| {
         let found = rulings.get(&proposal[0].operation_id)?;
         if found.contains(&Ruling::EndsProposal) {

@@ -9,12 +9,11 @@ use shared::read::partitions::{Partition, with_removed};
 use shared::read::sweep::heads;
 use shared::store::Store;
 
-use super::{home_of, moment};
+use super::home_of;
 use crate::AdmitState;
 use crate::web::problems;
 use crate::web::query::Query;
 
-const DAY: Span = Span(24 * 60 * 60);
 /// The end of a period without `until`. DATETIME ends in the year 9999.
 const OPEN_END: &str = "9999-12-31T00:00:00Z";
 
@@ -27,7 +26,7 @@ pub(super) struct Times {
 
 impl Times {
     pub fn of(query: &mut Query) -> Self {
-        let at = query.optional("at", |text| moment(text, "T23:59:59.999999Z"));
+        let at = query.optional("at", |text| Ok(*Moment::day_or_time(text)?.end()));
         Self { at, since: query.optional("since", start), until: query.optional("until", end) }
     }
 
@@ -47,7 +46,7 @@ impl Times {
         let latest = match when {
             When::Now => return Ok(when),
             When::At(at) => at,
-            When::During { since, until } if since < until => since.plus(DAY),
+            When::During { since, until } if since < until => since.plus(Span::DAY),
             When::During { .. } => return Err(wrong("until", ": the period must end after its start")),
         };
         if is_to_come(store, latest).await.map_err(problems::store)? {
@@ -58,13 +57,14 @@ impl Times {
 }
 
 /// A time, or the start of a day in UTC.
-fn start(text: &str) -> Result<Moment, String> {
-    moment(text, "T00:00:00Z")
+pub(super) fn start(text: &str) -> Result<Moment, String> {
+    Ok(*Moment::day_or_time(text)?.start())
 }
 
 /// A time, or the first moment after a day in UTC.
 fn end(text: &str) -> Result<Moment, String> {
-    Ok(Moment::parse(text).unwrap_or(start(text)?.plus(DAY)))
+    let (first, last) = Moment::day_or_time(text)?.into_inner();
+    Ok(if first == last { last } else { last.plus_us(1) })
 }
 
 /// For each partition that the filter concerns.
@@ -89,7 +89,8 @@ pub(super) async fn gaps(state: &AdmitState, filter: &AccessFilter) -> Result<Ve
         };
         // The time of one target would show that it has an access.
         let sees_target = filter.scope.as_ref().is_none_or(|scope| scope.partitions.contains(&partition.key));
-        let adopted = last_adoption(&state.store, &partition.key, filter.target.as_ref().filter(|_| sees_target)).await?;
+        let target = if sees_target { filter.target.as_ref() } else { None };
+        let adopted = last_adoption(&state.store, &partition.key, target).await?;
         gaps.extend(first_record(partition, &all).max(adopted).filter(|first| since < *first).map(|first| gap(None, first)));
         let unwatched = heads::unwatched(&state.store, partition, since, until).await?;
         gaps.extend(unwatched.into_iter().map(|(since, until)| gap(Some(since), until)));

@@ -1,8 +1,11 @@
-//! The reads of a decision: the proposal, its decisions, the rules of its partition, and the linked names of all these persons.
+//! The reads of decisions: each proposal, its decisions, the rules of its partition, and the linked names of all these persons.
+//!
+//! The number of round trips does not grow with the number of proposals.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
-use model::ids::{OperationId, Principal, RequestKey, SubjectId};
+use model::ids::{OperationId, PartitionKey, Principal, RequestKey, SubjectId};
 use model::moment::Moment;
 use model::proposal::Content;
 use model::rows::FromRow;
@@ -79,14 +82,27 @@ pub(super) struct State {
     pub verdicts: Vec<Verdict>,
     /// The folded names that the deciding account has or had, and its `sub`.
     pub account_names: Vec<String>,
-    /// All names whose links the decision depends on, and these links.
-    pub names: AskedNames,
-    pub persons: Persons,
-    pub rules: Option<RuleSet>,
+    pub persons: Arc<Persons>,
+    pub rules: Option<Arc<RuleSet>>,
     pub now: Moment,
 }
 
+pub(super) struct States {
+    /// One for each decision. `None`: its proposal is unknown.
+    pub each: Vec<Option<State>>,
+    /// All names whose links the decisions depend on, and these links.
+    pub names: AskedNames,
+    pub persons: Arc<Persons>,
+}
+
 impl State {
+    fn names(&self) -> impl Iterator<Item = &str> {
+        let rule = self.rules.as_ref().and_then(|set| set.rules.named(&self.proposal.rule_name));
+        let approvers = rule.into_iter().flat_map(|rule| &rule.approvers).map(SubjectId::as_str);
+        let deciders = self.verdicts.iter().map(|one| &one.person).chain(&self.account_names).map(String::as_str);
+        [self.heading.subject_id.as_str(), self.proposal.folded_requester.as_str()].into_iter().chain(approvers).chain(deciders)
+    }
+
     pub fn verdict_of(&self, person: &SubjectId) -> Option<OwnerVerdict> {
         self.verdicts.iter().find(|one| self.persons.are_one(&one.person, person.as_str())).map(|one| one.verdict)
     }
@@ -109,33 +125,71 @@ impl State {
 }
 
 /// The versions are read first, so their guards also cover the later reads.
-pub(super) async fn state(tx: &mut Tx<'_>, Decide { proposal: id, actor, person, .. }: &Decide) -> Result<Option<State>, StoreError> {
+pub(super) async fn states(tx: &mut Tx<'_>, all: &[Decide]) -> Result<States, StoreError> {
+    let mut each = proposals(tx, all).await?;
+
+    let mut rules: BTreeMap<PartitionKey, Option<Arc<RuleSet>>> = BTreeMap::new();
+    for state in each.iter_mut().flatten() {
+        let partition = &state.heading.partition_key;
+        if !rules.contains_key(partition) {
+            let set = tx.look_one::<RuleSet>(READ_RULES, (&state.heading.proposal_id,)).await?.pop();
+            rules.insert(partition.clone(), set.map(Arc::new));
+        }
+        state.rules.clone_from(&rules[partition]);
+    }
+
+    let deciders = all.iter().map(|decide| decide.person.as_str());
+    let names = AskedNames::of(each.iter().flatten().flat_map(State::names).chain(deciders));
+    let persons = Arc::new(persons_in(tx, &names).await?);
+    for state in each.iter_mut().flatten() {
+        state.persons = Arc::clone(&persons);
+    }
+    Ok(States { each, names, persons })
+}
+
+/// The states without their rules and links.
+async fn proposals(tx: &mut Tx<'_>, all: &[Decide]) -> Result<Vec<Option<State>>, StoreError> {
+    let Some(Decide { actor, .. }) = all.first() else { return Ok(Vec::new()) };
     let mut trip = Trip::default();
-    let proposal = trip.read::<Proposal>(READ_PROPOSAL, (id,));
-    let heading = trip.read::<Heading>(READ_HEADING, (id,));
-    let verdicts = trip.read::<Verdict>(READ_VERDICTS, (id,));
-    let rules = trip.read::<RuleSet>(READ_RULES, (id,));
+    let mut reads = Vec::new();
+    for Decide { proposal: id, .. } in all {
+        let proposal = trip.read::<Proposal>(READ_PROPOSAL, (id,));
+        let heading = trip.read::<Heading>(READ_HEADING, (id,));
+        let verdicts = trip.read::<Verdict>(READ_VERDICTS, (id,));
+        reads.push((proposal, heading, verdicts));
+    }
     let account_names = read_names_of_account(&mut trip, actor);
     let mut answers = tx.look(trip).await?;
 
-    let Some(proposal) = answers.take(proposal)?.pop() else { return Ok(None) };
-    let Some(heading) = answers.take(heading)?.pop() else { return Ok(None) };
-    let verdicts = answers.take(verdicts)?;
-    let rules = answers.take(rules)?.pop();
     let mut account_names = answers.take(account_names)?;
     account_names.push(edits::folded(actor.as_str()));
-    let rule = rules.as_ref().and_then(|set| set.rules.named(&proposal.rule_name));
-    let mut names = vec![person.as_str(), heading.subject_id.as_str(), &proposal.folded_requester];
-    names.extend(rule.iter().flat_map(|rule| &rule.approvers).map(SubjectId::as_str));
-    names.extend(verdicts.iter().map(|one| &one.person).chain(&account_names).map(String::as_str));
-    let names = AskedNames::of(names);
-    let persons = persons_in(tx, &names).await?;
+    let mut states = Vec::new();
+    for (proposal, heading, verdicts) in reads {
+        let (Some(proposal), Some(heading)) = (answers.take(proposal)?.pop(), answers.take(heading)?.pop()) else {
+            states.push(None);
+            continue;
+        };
+        states.push(Some(State {
+            content: content_of(&proposal, &heading)?,
+            verdicts: answers.take(verdicts)?,
+            account_names: account_names.clone(),
+            persons: Arc::default(),
+            rules: None,
+            now: proposal.now,
+            heading,
+            proposal,
+        }));
+    }
+    Ok(states)
+}
+
+fn content_of(proposal: &Proposal, heading: &Heading) -> Result<Content, StoreError> {
+    let id = &heading.proposal_id;
     let mut content: Content =
         serde_json::from_str(&proposal.content).map_err(|why| StoreError::corrupt(format!("the content of proposal {id}: {why}")))?;
     // A rename of the target leaves the content as it is.
     if content.request.target != heading.target_key {
         content.request = content.request.spelled(content.request.subject.clone(), heading.target_key.clone());
     }
-    let now = proposal.now;
-    Ok(Some(State { heading, proposal, content, verdicts, account_names, names, persons, rules, now }))
+    Ok(content)
 }

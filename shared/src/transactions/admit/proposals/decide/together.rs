@@ -2,16 +2,23 @@
 //!
 //! Each has its own outcome, and a refused one stops no other. The requests that they complete are admitted together.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Decide, DecideOutcome, read};
+use super::read::{self, States};
+use super::{Checked, Decide, DecideOutcome};
 use crate::error::StoreError;
 use crate::packet::Statement;
+use crate::read::standing::{Party, expect_none_locked, locked_among};
+use crate::sql::{require, sql};
 use crate::transactions::admit::proposals::access_key;
-use crate::transactions::admit::{AdmittedTogether, admit_approved};
+use crate::transactions::admit::{AdmittedTogether, EXPECT_READ_PARTITION, admit_approved};
 use crate::tx::{Begin, Guarded, Tx, TxResult, refuse};
 
-/// At most [`MEMBERS_MAX`](crate::transactions::admit::MEMBERS_MAX) decisions about different proposals.
+/// A lock-out deletes approvals. It waits for the lock-out gate, so a plain read is enough.
+const EXPECT_READ_DECISIONS: &str =
+    sql!("/* decide.expect_read_decisions */ SELECT ", require!("COUNT(*) = ?"), " FROM decision WHERE proposal_id = ?");
+
+/// At most [`MEMBERS_MAX`](crate::transactions::admit::MEMBERS_MAX) decisions of one account about different proposals.
 #[derive(Debug, Clone)]
 pub struct DecideTogether<'d>(pub &'d [Decide]);
 
@@ -36,14 +43,13 @@ impl Guarded for DecideTogether<'_> {
 
 /// The outcome of each decision, and all writes in the house order.
 pub(super) async fn prepare(tx: &mut Tx<'_>, all: &[Decide]) -> Result<(Vec<DecideOutcome>, Vec<Statement>), StoreError> {
-    let mut states = Vec::new();
-    for decide in all {
-        states.push(read::state(tx, decide).await?);
-    }
-    let mut checked = Vec::new();
-    for (decide, state) in all.iter().zip(&states) {
-        checked.push(decide.checked(tx, state.as_ref()).await?);
-    }
+    let states = read::states(tx, all).await?;
+    let with_states = || all.iter().zip(states.each.iter().map(Option::as_ref));
+    let parties: BTreeSet<Party> = with_states().filter_map(|(decide, state)| Some(decide.parties(state?))).flatten().collect();
+    let locked = locked_among(tx, &parties).await?;
+    let is_resumed = tx.is_resumed();
+    let checked = Vec::from_iter(with_states().map(|(decide, state)| decide.checked(state, &locked, is_resumed)));
+    let guards = guards(&Vec::from_iter(checked.iter().flatten()), &states);
 
     let mut approved = Vec::new();
     let mut against_rule = Vec::new();
@@ -60,7 +66,7 @@ pub(super) async fn prepare(tx: &mut Tx<'_>, all: &[Decide]) -> Result<(Vec<Deci
     let mut outcomes = Vec::new();
     // An admission locks proposals in this order, too.
     let mut of_proposals = BTreeMap::new();
-    let mut records_and_guards = Vec::new();
+    let mut records = Vec::new();
     for one in checked {
         outcomes.push(match one {
             Ok(one) => {
@@ -68,11 +74,33 @@ pub(super) async fn prepare(tx: &mut Tx<'_>, all: &[Decide]) -> Result<(Vec<Deci
                 let heading = &one.state.heading;
                 let rank = access_key(heading.action, heading.subject_id.as_str(), heading.target_key.as_str());
                 of_proposals.insert((rank, &heading.proposal_id), writes.of_proposal);
-                records_and_guards.extend(writes.records_and_guards);
+                records.extend(writes.records);
                 outcome
             }
             Err(refusal) => refusal,
         });
     }
-    Ok((outcomes, of_proposals.into_values().flatten().chain(of_admissions).chain(records_and_guards).collect()))
+    Ok((outcomes, of_proposals.into_values().flatten().chain(of_admissions).chain(records).chain(guards).collect()))
+}
+
+/// They fail if the rules, a lock-out, a link or another decision has changed since the read.
+fn guards(checked: &[&Checked<'_>], states: &States) -> Vec<Statement> {
+    let mut guards: Vec<Statement> = Vec::new();
+    if checked.is_empty() {
+        return guards;
+    }
+
+    let partitions: BTreeSet<_> =
+        checked.iter().map(|one| (&one.state.heading.partition_key, one.state.proposal.partition_version)).collect();
+    for (partition, version) in partitions {
+        guards.push((EXPECT_READ_PARTITION, (partition, version).into()));
+    }
+
+    let parties: BTreeSet<&Party> = checked.iter().flat_map(|one| &one.parties).collect();
+    guards.extend(expect_none_locked(&parties));
+    guards.push(states.names.expect_as_read(&states.persons));
+    for one in checked {
+        guards.push((EXPECT_READ_DECISIONS, (one.state.verdicts.len() + 1, &one.decide.proposal).into()));
+    }
+    guards
 }
