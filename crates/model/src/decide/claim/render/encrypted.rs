@@ -16,10 +16,14 @@ pub fn attribute_files(path: &str) -> impl Iterator<Item = String> {
 
 /// Why the path must not be written.
 pub(super) fn encrypted(path: &str, base: &BaseFiles) -> Option<Misfit> {
-    let texts = attribute_files(path).filter_map(|file| Some((base.get(&file)?.text.as_ref()?.as_deref().ok()?, file)));
+    let texts = attribute_files(path).filter_map(|file| Some((base.get(&file)?.text.as_ref()?, file)));
     let mut macros = Vec::new();
     let mut found = None;
     for (text, file) in texts {
+        let text = match text {
+            Ok(text) => text,
+            Err(why) => return Some(("path_encrypted", format!("{file} may encrypt {path:?}, and Muster cannot read it: {why}"))),
+        };
         let lines = || text.trim_start_matches('\u{feff}').lines().filter_map(pattern_and_attributes);
         for (pattern, attributes) in lines() {
             let defined = pattern.strip_prefix("[attr]").zip(filter_in(attributes, &macros));
@@ -85,5 +89,15 @@ mod tests {
         for path in ["a/secrets/a.yaml", "secrets/open/a.yaml", "secrets/a.md", "a/top.yaml", "a.png", "a.md"] {
             assert_eq!(encrypted(path, &base), None);
         }
+    }
+
+    #[test]
+    fn attributes_that_muster_cannot_read_stop_the_writes_of_their_folder() {
+        let file = BaseFile { kind: Kind::File, blob_id: String::new(), sha256: None, text: Some(Err("it is not UTF-8".to_owned())) };
+        let base = [("secrets/.gitattributes".to_owned(), file)].into();
+
+        let (_, message) = encrypted("secrets/a.yaml", &base).expect("a refusal");
+        assert_eq!(message, "secrets/.gitattributes may encrypt \"secrets/a.yaml\", and Muster cannot read it: it is not UTF-8");
+        assert_eq!(encrypted("apps/a.yaml", &base), None);
     }
 }
