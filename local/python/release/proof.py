@@ -26,6 +26,7 @@ CODE = [
     ":!tests/proof.json",
     ":!tests/tests/crashes/CRASH_MATRIX.md",
     ":!docs/benchmarks",
+    ":!shared/COUNTERS.md",
     ":!docs/images",
 ]
 # `make proof ARGS=PART` would pass its ARGS on to the parts.

@@ -114,7 +114,7 @@ macro_rules! roles {
 roles! {
     Anyone "anyone" "needs no sign-in",
     Caller "caller" "has signed in, and is not locked out",
-    CallerWithoutRules "caller without rules" "is any caller but a CI job, in a partition without rules",
+    CallerWithoutRules "caller without rules" "is any caller but a job with the token of its CI, in a partition without rules",
     SenderWithoutRules "sender without rules" "has sent the request, in a partition without rules",
     OperatorWithoutRules "operator without rules" "is an operator, in a partition without rules",
     CallerOfRule "caller of a rule" "is among the `callers` of a rule for this action, target and file, also if it needs approval",
