@@ -71,7 +71,7 @@ async function send(offers, reason) {
   for (let start = 0; start < items.length; start += STEP) {
     const answer = await post("requests/batch", `{"requests":[${items.slice(start, start + STEP).join(",")}]}`).catch((error) => {
       if (start === 0) throw error;
-      throw new Error(`Muster has answered for only ${start} of ${items.length} services. Try again; no service is sent twice.`);
+      throw new Error(`Muster has answered for only ${start} of ${items.length} services. A second try sends none twice. ${error.message}`);
     });
     results.push(...answer.results);
   }

@@ -3,14 +3,14 @@
 mod rolled_back;
 mod seen;
 
+use std::collections::BTreeMap;
 use std::time::Instant;
 
 use adapters::Request;
 use api::sent_promotions::SentPromotion;
-use model::ids::{OperationId, ProposalId};
+use model::ids::{OperationId, PartitionKey, ProposalId};
 use model::request::PROMOTION_STEP;
 use pipeline::promotions::end_rolled_back;
-use shared::read::partitions::{Partition, with_removed};
 use shared::read::values::promotions::{self, StoredPart};
 use shared::transactions::admit::proposals::{Decide, DecideOutcome, DecideTogether};
 
@@ -45,7 +45,6 @@ pub(crate) async fn decide(state: &AdmitState, caller: &Caller, id: &str, reques
     let ids: Vec<&str> = to_decide.keys().map(String::as_str).collect();
     let parts = promotions::of_ids(&state.store, &ids).await.map_err(problems::store)?;
     let ended = Box::pin(end_rolled_back(&state.store, &parts)).await.map_err(problems::store)?;
-    let partitions = with_removed(&state.store).await.map_err(problems::store)?;
 
     let decision = |stored: &&StoredPart| Decide {
         proposal: ProposalId::from(&stored.id),
@@ -59,7 +58,7 @@ pub(crate) async fn decide(state: &AdmitState, caller: &Caller, id: &str, reques
         terms: state.admissions.terms(),
     };
     let mut decided: Vec<(Decide, DecideOutcome)> = Vec::new();
-    for step in steps(&parts, &partitions) {
+    for step in steps(&parts) {
         // The rest of the time is for one more step, and for the answer.
         let has_stored = decided.iter().any(|(_, outcome)| is_stored(outcome));
         if has_stored && begun.elapsed() > state.call_limit / 2 {
@@ -74,6 +73,7 @@ pub(crate) async fn decide(state: &AdmitState, caller: &Caller, id: &str, reques
         }
     }
 
+    // The rounds start only now, so that they find all steps.
     let count = decided.len();
     let mut refusals = Vec::new();
     for (decision, outcome) in decided {
@@ -91,15 +91,13 @@ pub(crate) async fn decide(state: &AdmitState, caller: &Caller, id: &str, reques
     answer::ok(&SentPromotion { is_partly_decided: count < parts.len(), ..after })
 }
 
-/// One list for each transaction. Services that fit into one merge request stay together.
-fn steps<'p>(parts: &'p [StoredPart], partitions: &[Partition]) -> Vec<Vec<&'p StoredPart>> {
-    let mut steps = Vec::new();
-    for partition in partitions {
-        let own: Vec<&StoredPart> = parts.iter().filter(|stored| stored.partition_key == partition.key).collect();
-        let size = PROMOTION_STEP.max(partition.settings.limits.max_requests as usize);
-        steps.extend(own.chunks(size).map(<[&StoredPart]>::to_vec));
+/// One list for each transaction. Only the services of one partition can share a merge request.
+fn steps(parts: &[StoredPart]) -> Vec<Vec<&StoredPart>> {
+    let mut by_partition: BTreeMap<&PartitionKey, Vec<&StoredPart>> = BTreeMap::new();
+    for stored in parts {
+        by_partition.entry(&stored.partition_key).or_default().push(stored);
     }
-    steps
+    by_partition.values().flat_map(|own| own.chunks(PROMOTION_STEP)).map(<[&StoredPart]>::to_vec).collect()
 }
 
 fn is_stored(outcome: &DecideOutcome) -> bool {

@@ -87,25 +87,22 @@ mod costly {
     use crate::http::Api;
 
     #[tokio::test]
-    async fn a_call_without_time_decides_what_fits_into_one_merge_request() {
-        for (max_requests, after_each_call) in [(100, &[100, 101][..]), (101, &[101])] {
-            let world = World::new().await;
-            world.set_rules(DEPLOYS).await;
-            world.sql("UPDATE merge_partition SET max_requests = ?", (max_requests,)).await;
-            for service in 0..=PROMOTION_STEP {
-                world.proposed(&person(ANN), deploy(service, true)).await;
-            }
-            let path = format!("/promotions/{}", world.scalar::<String>("SELECT MIN(promotion_id) FROM promotion_part", ()).await);
-            let api = Api::of(&world).without_time_for_batches();
-
-            let mut promotion = api.call(&person(BOB), "GET", &path, None).await.body;
-            for &waiting in after_each_call {
-                let decision = json!({ "verdict": "approve", "hash": promotion["hash"] });
-                promotion = api.call(&person(BOB), "POST", &format!("{path}/decisions"), Some(&decision)).await.body;
-                assert_eq!(world.count("merge_batch_request").await, waiting);
-                assert_eq!(promotion["is_partly_decided"].as_bool(), (waiting == 100).then_some(true));
-            }
-            world.assert_invariants().await;
+    async fn a_call_without_time_decides_one_step_and_says_that_more_is_left() {
+        let world = World::new().await;
+        world.set_rules(DEPLOYS).await;
+        for service in 0..=PROMOTION_STEP {
+            world.proposed(&person(ANN), deploy(service, true)).await;
         }
+        let path = format!("/promotions/{}", world.scalar::<String>("SELECT MIN(promotion_id) FROM promotion_part", ()).await);
+        let api = Api::of(&world).without_time_for_batches();
+
+        let mut promotion = api.call(&person(BOB), "GET", &path, None).await.body;
+        for (waiting, is_partly_decided) in [(100, Some(true)), (101, None)] {
+            let decision = json!({ "verdict": "approve", "hash": promotion["hash"] });
+            promotion = api.call(&person(BOB), "POST", &format!("{path}/decisions"), Some(&decision)).await.body;
+            assert_eq!(world.count("merge_batch_request").await, waiting);
+            assert_eq!(promotion["is_partly_decided"].as_bool(), is_partly_decided);
+        }
+        world.assert_invariants().await;
     }
 }
