@@ -5862,7 +5862,7 @@
 - id: S-lost-revoke-is-no-absence
   what: "an entry must not return after a lost revoke"
   statement: end_absent.insert_operations
-  text: "'adopted'"
+  text: "'lost_revoke'"
   replacement: "'absent'"
   killers: [operate::costly::restores::accesses::an_entry_returns_after_a_lost_revoke_only_if_a_person_adds_it]
 

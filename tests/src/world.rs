@@ -80,6 +80,7 @@ impl World {
     /// A migration inserts this row, but a lease deletes it.
     pub async fn with_lockout_gate(self) -> Self {
         self.sql("INSERT IGNORE INTO lockout_gate (id) VALUES (1)", ()).await;
+        self.sql("INSERT IGNORE INTO seal_key (id, secret) VALUES (1, 'of a test')", ()).await;
         self
     }
 

@@ -112,9 +112,10 @@ pub const SENTENCES: &[(&str, &str)] = &[
     // The change is on the target branch.
     ("absent", "the target branch did not have the access any more, and Muster recorded its end"),
     ("accepted", "an operator accepted the target branch as it is"),
-    ("adopted", "the target branch already had this result, and Muster recorded it"),
+    ("adopted", "the access was already on the target branch, and Muster recorded it"),
     ("already_applied", "the target branch already had the change"),
     ("late_merge", "the batch was merged after Muster had given it up"),
+    ("lost_revoke", "Muster had revoked the access after the backup, and recorded that after the restore"),
     ("recovered", "Muster found the change on the target branch after the request had failed"),
 ];
 

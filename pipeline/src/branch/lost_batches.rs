@@ -20,7 +20,7 @@ use shared::transactions::operate::pause::{Pause, Rounds};
 
 use super::{Moved, partitions_of};
 use crate::forge::trailer::token_of;
-use crate::forge::{Commit, ProjectRef};
+use crate::forge::{Commit, ForgeError, ProjectRef};
 use crate::relay::{EffectError, Relay};
 
 /// Code of a batch that was claimed before the pause.
@@ -85,7 +85,12 @@ pub(super) async fn without_trailer(
     let Some(oldest) = commits.iter().map(|commit| commit.committed_at.unwrap_or(Moment::EPOCH)).min() else { return Ok(lost) };
     let since = oldest.max(read_at).plus_us(-CLOCK_MARGIN_US).max(Moment::EPOCH);
 
-    for merged in relay.forge.merged_since(project, since).await? {
+    let listed = match relay.forge.merged_since(project, since).await {
+        // The forge has no merge requests for this project.
+        Err(ForgeError::NotFound { .. } | ForgeError::Refused { .. }) => Vec::new(),
+        listed => listed?,
+    };
+    for merged in listed {
         if let Some((_, token)) = parse_branch(&merged.name)
             && commits.iter().any(|commit| commit.id == merged.commit)
             && token_suffix(&relay.store).await?.ends(token)

@@ -117,7 +117,8 @@ async fn record_one(
     let named = lost.own.iter().flat_map(|own| &own.restrictions.files);
     let allowed = named.filter(|file| file.path.len() <= PATH_BYTES_MAX && is_allowed(&file.path, &partition.settings.allowed_prefixes));
     let each_once: BTreeMap<_, _> = allowed.map(|file| ((&file.request, &file.path), file)).collect();
-    let files = replace_known_requests(store, each_once.into_values().cloned().collect()).await?;
+    let is_sealed = lost.own.as_ref().is_some_and(|own| own.restrictions.count.is_some());
+    let files = replace_known_requests(store, each_once.into_values().cloned().collect(), is_sealed).await?;
 
     if let Some(own) = &lost.own {
         gaps.lacks_trailers = !own.restrictions.is_complete();
@@ -178,14 +179,16 @@ async fn unapplied_expiries(store: &Store, own: &OwnCommit) -> Result<Vec<Unappl
     Ok(unapplied)
 }
 
-/// A request that waits in the backup has landed since. It is withdrawn, and its record gets a new id.
-async fn replace_known_requests(store: &Store, mut files: Vec<MarkedFile>) -> Result<Vec<MarkedFile>, StoreError> {
+/// A request that waits in the backup has landed since. Its record gets a new id. Only a sealed trailer may withdraw it.
+async fn replace_known_requests(store: &Store, mut files: Vec<MarkedFile>, is_sealed: bool) -> Result<Vec<MarkedFile>, StoreError> {
     let requests: BTreeSet<OperationId> = files.iter().map(|file| file.request.clone()).collect();
     for request in requests {
         if marks::admitted_at(store, &request).await?.is_none() {
             continue;
         }
-        let _ = store.run(&Withdraw { operation: request.clone(), actor: Principal::branch(), ending: WaitingEnd::Withdrawn }).await?;
+        if is_sealed {
+            let _ = store.run(&Withdraw { operation: request.clone(), actor: Principal::branch(), ending: WaitingEnd::Withdrawn }).await?;
+        }
         let new = OperationId::new();
         for file in files.iter_mut().filter(|file| file.request == request) {
             file.request = new.clone();

@@ -25,6 +25,8 @@ use crate::relay::{EffectError, Relay};
 const ATTEMPTS: usize = 3;
 /// After so many failed reads, the position moves without the list of commits, and the search for lost merges becomes a row.
 const FAILURES_MAX: u32 = 2;
+/// Without the list of merges, a lost squash would go unnoticed. So reads wait this long for it.
+const MERGES_WAIT_US: i64 = 600_000_000;
 /// A transaction stores its time before it commits, so a batch can become visible this much later.
 const COMMIT_DELAY_US: i64 = 10_000_000;
 
@@ -215,8 +217,9 @@ impl<'r> Reading<'r> {
     async fn search_squashes(&mut self, moved: &Moved<'_>) -> Result<LostTokens, EffectError> {
         let unknown = moved.commits.iter().filter(|commit| moved.batch_of(&commit.id).is_none()).collect();
         let read_at = if moved.from.is_some() { self.position.read_at } else { Moment::EPOCH };
+        let has_waited = self.position.failing_since.is_some_and(|since| since.plus_us(MERGES_WAIT_US) < self.position.now);
         match lost_batches::without_trailer(self.relay, self.project, unknown, read_at).await {
-            Err(EffectError::Forge(error)) if self.may_go_past(&error) => {
+            Err(EffectError::Forge(error)) if self.may_go_past(&error) && (has_waited || !moved.is_complete) => {
                 self.omitted.push(format!("the list of merges ({error})"));
                 Ok(LostTokens::new())
             }

@@ -1,7 +1,7 @@
 //! Seals the expiries, holds and build numbers of a commit.
 //!
-//! A person who can push to the branch of a batch can amend its message. Without a seal, she could drop an expiry, or let an earlier role
-//! return.
+//! A person who can push to the branch of a batch can amend its message. Without a seal, she could drop an expiry unnoticed, or let an
+//! earlier role return.
 
 use hmac::{Hmac, KeyInit, Mac};
 use model::ids::ClaimToken;
@@ -18,11 +18,17 @@ pub fn sealed(restrictions: &Restrictions, token: ClaimToken, key: &str) -> Stri
     format!("{trailers}{seal}\n")
 }
 
-/// The restrictions in a message, if they are those that Muster has sealed for this batch.
-pub fn verified(message: &str, token: ClaimToken, key: &str) -> Option<Restrictions> {
-    let restrictions = Restrictions::of_message(message);
+/// The restrictions in a message. Without a fitting seal they count as incomplete, and no earlier role returns.
+pub fn trusted(message: &str, token: ClaimToken, key: &str) -> Restrictions {
+    let mut restrictions = Restrictions::of_message(message);
     let seal = seal_line(&restrictions, token, key);
-    message.lines().any(|line| line.trim_end() == seal).then_some(restrictions)
+    if key.is_empty() || !message.lines().any(|line| line.trim_end() == seal) {
+        restrictions.count = None;
+        for expiry in &mut restrictions.expiries {
+            expiry.is_temporary = false;
+        }
+    }
+    restrictions
 }
 
 fn seal_line(restrictions: &Restrictions, token: ClaimToken, key: &str) -> String {

@@ -36,7 +36,7 @@ pub async fn token_suffix(store: &Store) -> Result<TokenSuffix, StoreError> {
 
 const READ_SEAL_KEY: &str = "/* installation.read_seal_key */ SELECT secret FROM seal_key WHERE id = 1";
 
-/// A migration has made it, and no function may change it.
+/// A migration has made it, and no function may change it. If its row is missing, it is empty, and no seal fits.
 pub async fn seal_key(store: &Store) -> Result<String, StoreError> {
     Ok(store.first(READ_SEAL_KEY, ()).await?.unwrap_or_default())
 }

@@ -1,8 +1,7 @@
 //! Decides whether a commit brings a lost batch of Muster, so that its trailers count.
 //!
 //! Anybody can type an author, and copy a message. But only the forge says which account has opened a merge request, and which commit has
-//! merged it. The trailers come from the first commit of that merge request, so a squash does not drop them. They count only with
-//! their seal.
+//! merged it. The trailers come from the first commit of that merge request, so a squash does not drop them.
 
 use model::ids::{ClaimToken, OperationId, PartitionKey, branch_name};
 use model::message::restrictions::Restrictions;
@@ -13,7 +12,7 @@ use shared::store::Store;
 
 use super::LostCommit;
 use crate::branch::Moved;
-use crate::forge::seal::verified;
+use crate::forge::seal::trusted;
 use crate::forge::trailer::{REQUEST_LINE, carries, token_of};
 use crate::forge::{Commit, ForgeError, MrFacts, MrState, Symptom};
 use crate::relay::Relay;
@@ -65,7 +64,7 @@ pub(super) async fn find(
         return Ok(None);
     }
 
-    let restrictions = verified(&first.message, token, seal_key).unwrap_or_default();
+    let restrictions = trusted(&first.message, token, seal_key);
     let is_alone = commits.iter().filter(|listed| listed.parents.len() == 1).count() == 1;
     let is_fully_known = is_alone && restrictions.is_complete();
     Ok(Some(OwnCommit { partition, restrictions, is_fully_known, message: first.message.clone() }))

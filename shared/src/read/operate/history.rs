@@ -72,7 +72,7 @@ macro_rules! newest_requests {
 const COUNT_REQUESTS: &str = sql!(
     "/* history.count_requests */ \
     SELECT (? IS NULL OR partition_key = ?) \
-        AND COALESCE(code, '') NOT IN ('adopted', 'absent') AS is_wanted, IF(settled_at IS NULL, 0, stored_status) AS part, \
+        AND COALESCE(code, '') NOT IN ('adopted', 'absent', 'lost_revoke') AS is_wanted, IF(settled_at IS NULL, 0, stored_status) AS part, \
         DATE(created_at) AS asked, DATE(settled_at) AS ended, shown_status AS status, ",
     class_of_duration!(),
     " AS took, COUNT(*) AS requests, \

@@ -83,7 +83,7 @@ const INSERT_OPERATIONS: &str = sql!(
     "/* end_absent.insert_operations */ \
     INSERT INTO operation (operation_id, partition_key, subject_id, target_key, action, status, requested_by, requester, reason, code, \
         settled_at) \
-    VALUES (?, ?, ?, ?, {Action::Revoke}, {OperationStatus::Merged}, ?, ?, ?, IF(?, 'adopted', 'absent'), COALESCE(?, CURRENT_TIMESTAMP(6)))"
+    VALUES (?, ?, ?, ?, {Action::Revoke}, {OperationStatus::Merged}, ?, ?, ?, IF(?, 'lost_revoke', 'absent'), COALESCE(?, CURRENT_TIMESTAMP(6)))"
 );
 
 const INSERT_HISTORY: &str = "/* end_absent.insert_binding_history */ \

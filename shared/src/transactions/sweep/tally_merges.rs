@@ -50,7 +50,7 @@ const ADD_MERGES: &str = sql!(
     " AS took, COUNT(*) AS more, SUM(TIMESTAMPDIFF(MICROSECOND, created_at, settled_at)) AS more_us \
         FROM operation FORCE INDEX (idx_status_updated) \
         WHERE status = {OperationStatus::Merged} AND updated_at > ? AND updated_at <= ? \
-        AND COALESCE(code, '') NOT IN ('adopted', 'absent') \
+        AND COALESCE(code, '') NOT IN ('adopted', 'absent', 'lost_revoke') \
         GROUP BY ended, partition_key, asked, took) AS merged \
     ON DUPLICATE KEY UPDATE requests = requests + merged.more, took_us = took_us + merged.more_us"
 );

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use model::ids::{ClaimToken, SubjectId};
 use model::message::restrictions::Restrictions;
 use pipeline::deadline::stop_at;
-use pipeline::forge::seal::{sealed, verified};
+use pipeline::forge::seal::{sealed, trusted};
 use pipeline::forge::trailer::carries;
 use pipeline::relay::description::{code, listed};
 use pipeline::search::Names;
@@ -102,17 +102,22 @@ async fn a_slow_item_does_not_delay_others_or_change_the_order() {
 }
 
 #[test]
-fn amended_trailers_do_not_count() {
-    let expiry = "Muster-Expiry: until=2027-01-31T09:00:00.000000Z subject=omar target=wiki\n";
+fn amended_trailers_count_as_incomplete_and_return_no_role() {
+    let expiry = "Muster-Expiry: until=2027-01-31T09:00:00.000000Z subject=omar target=wiki temporary=yes\n";
     let restrictions = Restrictions::of_message(&format!("{expiry}Muster-Restrictions: 1"));
     let token = ClaimToken::random();
-    let message = format!("Grant\n\n{}Muster-Batch: {}\n", sealed(&restrictions, token, "key"), token.hex());
-    let reworded = message.replace("Grant", "Other words").replace('\n', "\r\n");
-    assert_eq!((restrictions.expiries.len(), verified(&reworded, token, "key")), (1, Some(restrictions)));
+    let message_with = |key: &str| format!("Grant\n\n{}Muster-Batch: {}\n", sealed(&restrictions, token, key), token.hex());
+    let message = message_with("key");
+    let reworded = trusted(&message.replace("Grant", "Other words").replace('\n', "\r\n"), token, "key");
+    assert!(reworded == restrictions && reworded.is_complete() && reworded.expiries[0].is_temporary, "{reworded:?}");
 
-    let dropped = message.replace(expiry, "").replace("Restrictions: 1", "Restrictions: 0");
-    for amended in [dropped, message.replace("2027-01", "2037-01"), message.replace("wiki", "wiki temporary=yes")] {
-        assert_eq!(verified(&amended, token, "key"), None, "{amended}");
+    assert!(!trusted(&message.replace(expiry, "").replace("Restrictions: 1", "Restrictions: 0"), token, "key").is_complete());
+    for read in [
+        trusted(&message.replace("2027-01", "2037-01"), token, "key"),
+        trusted(&message, ClaimToken::random(), "key"),
+        trusted(&message, token, "other"),
+        trusted(&message_with(""), token, ""),
+    ] {
+        assert!(!read.is_complete() && !read.expiries[0].is_temporary, "{read:?}");
     }
-    assert_eq!([verified(&message, ClaimToken::random(), "key"), verified(&message, token, "other")], [None, None]);
 }

@@ -104,13 +104,14 @@ impl<'p> Pass<'p> {
 
     /// A request that is open in the backup must not land again, or over a later commit of Muster. Returns whether one has ended.
     async fn withdraw_outdated(&self, findings: &[Finding], lost: &LostCommit<'_>) -> Result<bool, EffectError> {
-        let Some(own) = &lost.own else { return Ok(false) };
         let needless = Box::pin(self.needless_revokes(findings, lost)).await?;
         let mut has_withdrawn = false;
         for finding in findings {
             let Some(Recorded { row, .. }) = finding.recorded.as_ref().filter(|recorded| recorded.is_underway()) else { continue };
             let is_waiting = row.last_status == OperationStatus::Waiting;
-            let is_outdated = own.has_request(&row.last_request) || row.is_expiring && is_waiting || needless.contains(&finding.key);
+            let is_done_by_muster =
+                lost.own.as_ref().is_some_and(|own| own.has_request(&row.last_request) || row.is_expiring && is_waiting);
+            let is_outdated = is_done_by_muster || needless.contains(&finding.key);
             let has_work_left = row.last_action == Action::Revoke && finding.entry.is_some();
             if is_outdated && !has_work_left {
                 let transaction =

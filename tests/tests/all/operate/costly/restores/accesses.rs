@@ -146,9 +146,11 @@ async fn doctor_and_resume_name_a_grant_whose_seal_is_wrong() {
 
     let journey = restore(journey, copy).await;
     let examined = lost(&journey).await;
-    let named = format!("commit {} gave omar access to core, which now does not expire", commit.trim());
+    let named = format!("commit {} gave omar access to core, which now expires at 2098-01-01", commit.trim());
     assert!(examined.len() == 3 && examined[1].starts_with(&named) && examined[2].contains("their seal is wrong"), "{examined:?}");
     assert_eq!(resume(&journey).await, examined[1..]);
+    expire_all(&journey).await;
+    assert!(!file(&journey, CORE).contains("omar"), "no earlier role returns");
 }
 
 #[tokio::test]
@@ -186,11 +188,13 @@ async fn a_new_revoke_yields_to_a_lost_one_unless_the_entry_is_back() {
     land(&journey, revoke("dana", "core")).await;
     land(&journey, revoke("omar", "core")).await;
     land(&journey, with_role("omar", "core", "reader")).await;
+    push(&journey, &[(CORE, "reader: [omar]\nadmin: []\n")]).await;
     let restored_at = now(&journey).await;
+    copy.admitted(revoke("ben", "core")).await;
     let (needless, needed) = (copy.admitted(revoke("dana", "core")).await, copy.admitted(revoke("omar", "core")).await);
 
     let journey = restore(journey, copy).await;
-    assert_eq!(listed_at(&journey, restored_at).await, ["ben", "omar"]);
+    assert_eq!(listed_at(&journey, restored_at).await, ["omar"]);
     let named = resume(&journey).await;
     assert!(named.len() == 2 && named.iter().all(|gap| gap.contains("changed the access of omar to core")), "{named:?}");
     finish(&journey).await;
