@@ -541,7 +541,7 @@ paths:
       operationId: postPromotionDecision
       summary: Approve or deny a promotion
       description: >-
-        The decision counts for each service that the caller may decide. The services that it completes are admitted together, as far as they fit into one merge request.
+        The decision counts for each service that the caller may decide. The services that it completes are admitted together, up to 100 at a time.
       requestBody:
         required: true
         description: At most 262,144 bytes.
@@ -2716,6 +2716,7 @@ components:
             may_withdraw: { type: boolean, description: The request has not ended and this caller may withdraw it. }
             withdraw_requested: { type: boolean }
             withdraw_requested_at: { $ref: "#/components/schemas/TimeOrNull" }
+            has_only_entries: { type: boolean, description: "`changes` names no file, but only the person and the target of an access." }
             changes:
               description: >-
                 What the request changes, one line for each file, such as `teams/core.yaml: members + ann@example.com`. Not in lists.

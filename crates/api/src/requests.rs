@@ -111,6 +111,9 @@ pub struct Details {
     /// Its changes in words, one line for each file; empty after the content was purged.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub changes: Option<Vec<String>>,
+    /// `changes` names no file, but only the person and the target of an access.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_only_entries: bool,
     /// The keys that a change has added because they were missing, each with its file.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub added: Vec<String>,

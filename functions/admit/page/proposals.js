@@ -3,7 +3,7 @@
 import { afterwardsInWords } from "muster/accesses.js";
 import { go, nextPage } from "muster/address.js";
 import { post, read, Refusal } from "muster/api.js";
-import { changeList, valueList, wholeChange } from "muster/changes.js";
+import { valueList, wholeChange } from "muster/changes.js";
 import { ago, element, factList, link, linked, panel, row, rows, screenOf, time } from "muster/elements.js";
 import { commentInput, confirmThen, field, writingForm } from "muster/forms.js";
 import { includesMe, isMe, seesAll } from "muster/header.js";
@@ -167,7 +167,6 @@ export async function proposalView(id) {
     isGrant && comparison(proposal), proposal.values && valueList(proposal.values),
     proposal.change && wholeChange(proposal.change, proposal.changes),
     factList([
-      ["Changes", !proposal.change && changeList(proposal.changes)],
       ["Reason", linked(proposal.reason) ?? "none given"],
       ["Requested by", requester !== proposal.subject_id && requester],
       ["Person", isGrant && personLink(proposal.subject_id)], ["Target", isGrant && targetLink(proposal.target_key)],

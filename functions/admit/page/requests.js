@@ -126,7 +126,7 @@ function askedFacts(request) {
     ["Role", attributesInWords(request.attributes)], ["Ends", time(request.expires_at)],
     ["Then", request.afterwards && afterwardsInWords(request.afterwards)],
     ["Access now", request.binding && (ACCESS_NOW[request.binding.status] ?? request.binding.status)],
-    ["Changes", changeList(request.changes ?? [])],
+    ["Changes", !request.has_only_entries && changeList(request.changes ?? [])],
   ];
 }
 

@@ -63,17 +63,17 @@ async function withId(search) {
 
 /** The batch that this commit has merged, among the newest ones. @param {string} search */
 async function withCommit(search) {
-  if (!/^[0-9a-f]{7,64}$/.test(search)) return null;
+  if (!/^[0-9a-f]{7,64}$/.test(search)) return {};
   /** @type {string | null} */
   let cursor = null;
   for (let reads = 0; reads === 0 || (cursor && reads < READS_MAX); reads++) {
     /** @type {Reads["batches"]} */
     const page = await read("batches", { limit: "100", cursor });
     const found = page.batches.filter((batch) => batch.merge_sha?.startsWith(search));
-    if (found.length > 0) return panel("Merged by this commit", null, batchTable(found));
+    if (found.length > 0) return { merged: panel("Merged by this commit", null, batchTable(found)) };
     cursor = page.next_cursor;
   }
-  return cursor && element("p", { class: "quiet" }, `None of the newest ${READS_MAX * 100} batches has merged this commit.`);
+  return { hasOlder: cursor !== null };
 }
 
 /** @param {Record<string, string>} query of `GET /values/commits` */
@@ -94,14 +94,16 @@ async function otherFinds(search) {
   ]);
   const open = proposals.filter((one) =>
     [one.subject_id, one.target_key, one.requester, ...one.changes].join("\n").toLowerCase().includes(search.toLowerCase()));
-  return [
-    ids, !ids && commit, commits,
+  const sections = [
+    ids, commit.merged, commits,
     persons.length > 0 && panel("Persons", persons.length > PERSONS_MAX && link(withQuery("#/targets", { search }), "More persons"),
       element("div", { class: "choices" }, persons.slice(0, PERSONS_MAX).map(personLink))),
     values && values.found.length > 0 && panel("Values now", values.more && link("#/deploys", "All values"), valueTables(values)),
     (open.length > 0 || next_cursor) && panel("Waiting for approval", next_cursor && link("#/proposals", "All that wait"),
       rows(open.map(inboxRow), "None among the newest ones.")),
   ].filter(Boolean);
+  if (sections.length > 0 || !commit.hasOlder) return sections;
+  return [element("p", { class: "quiet" }, `For a merge commit, Muster has searched only the newest ${READS_MAX * 100} batches.`)];
 }
 
 /** @param {Record<string, string | null>} filter */

@@ -217,7 +217,8 @@ async fn details(state: &AdmitState, sight: &Sight<'_>, request: &RequestView) -
     let all = AllPatterns::for_rows(&state.store, &edits).await.map_err(problems::store)?;
     let patterns = all.of(&request.partition);
     let lines = asked_from(&change, |change, file| origin_by_values(change, file, &kept, patterns), patterns, Audience::Trusted);
-    let mut details = Details { changes: Some(lines), ..Details::default() };
+    let has_only_entries = change.as_ref().is_some_and(Change::has_entries);
+    let mut details = Details { changes: Some(lines), has_only_entries, ..Details::default() };
     if let Some(change) = &change
         && request.action == Action::Change
         && request.status == OperationStatus::Merged
