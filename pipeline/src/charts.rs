@@ -8,6 +8,7 @@ use api::doubts::{Doubt, Doubts};
 use deploys::charts::{self, Dependency};
 use deploys::doubts::FollowedChart;
 use deploys::inheritance::Texts;
+use deploys::outline::Outline;
 use model::files::Kind;
 use model::paths::{file_name, is_generated};
 
@@ -70,8 +71,12 @@ async fn versions_among(at: At<'_>, entries: &[FolderEntry], dependency: &Depend
 ///
 /// # Errors
 /// The forge did not answer.
-pub async fn other_defaults(at: At<'_>, tags: &BTreeSet<FollowedChart>) -> ForgeResult<BTreeMap<FollowedChart, Doubt>> {
+pub async fn other_defaults(
+    at: At<'_>,
+    tags: &BTreeSet<FollowedChart>,
+    stored: &BTreeMap<String, Outline>,
+) -> ForgeResult<BTreeMap<FollowedChart, Doubt>> {
     let charts = tags.iter().map(|tag| tag.chart.clone()).collect();
-    let templates = read_templates(at, &charts, &BTreeMap::new()).await?;
+    let templates = read_templates(at, &charts, stored).await?;
     Ok(tags.iter().filter_map(|tag| Some((tag.clone(), tag.doubt(templates.get(&tag.chart))?))).collect())
 }

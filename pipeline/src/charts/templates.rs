@@ -46,7 +46,11 @@ pub async fn read_templates(
     }
 
     let is_folder = |path: &&String| existing.get(*path).is_some_and(|file| file.kind == Kind::Folder);
-    let folders: BTreeSet<&String> = unread.iter().flat_map(|(_, sources, _)| sources.paths()).filter(is_folder).collect();
+    let folders: BTreeSet<&String> = unread
+        .iter()
+        .flat_map(|(_, sources, _)| library_folders(sources, &existing).iter().chain([&sources.templates]))
+        .filter(is_folder)
+        .collect();
     let folders = Vec::from_iter(folders);
     let mut listed = BTreeMap::new();
     for some in folders.chunks(FOLDERS_AT_ONCE) {
@@ -74,6 +78,15 @@ pub async fn read_templates(
     Ok(found)
 }
 
+/// Helm prefers a copy in `charts/`, which may be an archive. A chart without templates includes no library.
+fn library_folders<'s>(sources: &'s Sources, existing: &BaseFiles) -> &'s [String] {
+    match (existing.contains_key(&sources.templates), existing.contains_key(&sources.copies)) {
+        (false, _) => &[],
+        (true, true) => std::slice::from_ref(&sources.copies),
+        (true, false) => &sources.libraries,
+    }
+}
+
 /// The chart's own templates, and the files with the named templates of its libraries. `None`: Muster cannot read all of its own.
 fn files_of<'l>(
     sources: &Sources,
@@ -89,9 +102,7 @@ fn files_of<'l>(
         return None;
     }
 
-    // Helm prefers a copy in `charts/`, which may be an archive.
-    let folders = if existing.contains_key(&sources.copies) { std::slice::from_ref(&sources.copies) } else { &sources.libraries[..] };
     let is_helper = |entry: &&FolderEntry| entry.kind == Kind::File && file_name(&entry.path).starts_with('_');
-    let libraries: Vec<&FolderEntry> = folders.iter().flat_map(entries).filter(is_helper).collect();
+    let libraries: Vec<&FolderEntry> = library_folders(sources, existing).iter().flat_map(entries).filter(is_helper).collect();
     Some([own, if libraries.len() > TEMPLATES_MAX { Vec::new() } else { libraries }])
 }

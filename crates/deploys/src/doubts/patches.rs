@@ -27,6 +27,8 @@ pub(crate) struct Patch {
     pub is_wide: bool,
     kind: Option<String>,
     name: Option<String>,
+    /// The slots of its versions, if the kustomization has its text.
+    inline: Option<BTreeSet<String>>,
 }
 
 impl Patch {
@@ -45,7 +47,18 @@ impl Patch {
             is_wide: target.is_object() && name.is_none(),
             kind,
             name,
+            inline: item["patch"].as_str().map(slots_of_versions),
         }
+    }
+
+    /// Whether a key of its file with this slot can be its own.
+    pub(crate) fn may_have(&self, slot: &str) -> bool {
+        self.inline.as_ref().is_none_or(|slots| slots.contains(slot))
+    }
+
+    /// Whether its target has exactly the name of this object.
+    pub(crate) fn names(&self, object: &str) -> bool {
+        self.may_match(object) && self.name.as_deref() == object.split_once('/').map(|(_, name)| name)
     }
 
     /// `object` is `Kind/name`. Muster evaluates no selector and no regular expression. A base can add a prefix or a suffix to the name.

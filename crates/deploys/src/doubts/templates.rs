@@ -57,8 +57,14 @@ impl<'t> UnreadTags<'t> {
         Self { table, chains }
     }
 
-    pub fn doubt(&self, FileEdit { path, edit }: &FileEdit) -> Option<Doubt> {
-        is_unread(self.table, self.chains.get(path.as_str())?, path, edit).then(|| unread_tag(path, edit))
+    /// The charts that ignore the tag of this edit. It has none unless all of its environments do.
+    pub fn charts(&self, FileEdit { path, edit }: &FileEdit) -> Vec<String> {
+        let chains = self.chains.get(path.as_str()).filter(|chains| is_unread(self.table, chains, path, edit));
+        chains.into_iter().flatten().filter_map(|chain| chain.chart.clone()).collect()
+    }
+
+    pub fn doubt(&self, file: &FileEdit) -> Option<Doubt> {
+        (!self.charts(file).is_empty()).then(|| unread_tag(&file.path, &file.edit))
     }
 }
 
@@ -92,10 +98,11 @@ pub(super) fn chart_ignores(table: &Table, chain: &Chain, path: &str, place: &Ed
     }
 
     let folder = folder_of(chart_path);
-    let has_values = file_name(path).contains("values") || chain.files.contains(&format!("{folder}values.yaml"));
-    // A chart elsewhere in the folder of the service may only add some objects to a remote chart.
-    let is_its_chart = chain.files.iter().any(|file| folder_of(file) == folder) || !map.is_empty() && templates.may_read(map);
+    // Another tool may read the file, and a chart elsewhere in the folder of the service may only add objects to a remote chart.
+    let reads_its_map = !map.is_empty() && templates.may_read(map);
+    let is_beside = chain.files.iter().any(|file| folder_of(file) == folder);
+    let has_its_values = reads_its_map || is_beside && file_name(path).contains("values");
     let renders_something = templates.has_files || !chart.subcharts.is_empty();
     let is_of_subchart = chart.subcharts.iter().any(|name| name == steps[0]);
-    has_values && is_its_chart && renders_something && !is_of_subchart && !templates.may_read(&steps)
+    has_its_values && renders_something && !is_of_subchart && !templates.may_read(&steps)
 }

@@ -7,7 +7,7 @@ use model::decide::values::Kept;
 use super::{Cell, Flaw, FlawCause, Key, Table, slot_of};
 use crate::doubts::patches::{Patch, may_override};
 use crate::layout::folder_of;
-use crate::outline::kustomize_image;
+use crate::outline::{Outline, kustomize_image};
 
 /// The positions of the keys that have a value.
 pub(crate) type KeysByFile = BTreeMap<String, Vec<usize>>;
@@ -84,15 +84,31 @@ impl Table {
         let object_of = |key: &Key| self.known.version(key).and_then(|version| version.object.as_deref());
 
         let overrides = |patch: &&Patch| {
-            let own = keys.get(&patch.file).map_or(&[][..], Vec::as_slice);
-            let is_applied = own.iter().any(|key| cell.value.keys.contains(key)) || !patch.is_wide && cell.chain.reads(&patch.file);
+            if !patch.is_wide && cell.chain.reads(&patch.file) {
+                return false;
+            }
+            let outlines = cell.chain.files.iter().filter_map(|path| self.known.outlines.get(path));
+            let mut objects = outlines.flat_map(Outline::all).filter_map(|version| version.object.as_deref());
+            let names_an_object = objects.any(|object| patch.names(object));
             let is_for_winner = |key: &Key| match (object_of(winner), object_of(key)) {
                 (Some(object), Some(other)) if !patch.has_target => object == other,
+                (Some(object), _) if names_an_object => patch.names(object),
                 (Some(object), _) => patch.may_match(object),
                 (None, _) => true,
             };
-            let places = own.iter().map(|key| &self.known.keys[*key]).filter(|key| is_for_winner(key)).filter_map(|key| key.place.as_ref());
-            !is_applied && may_override(&places.map(slot_of).collect(), place)
+
+            let mut slots = BTreeSet::new();
+            for number in keys.get(&patch.file).into_iter().flatten() {
+                let key = &self.known.keys[*number];
+                let Some(slot) = key.place.as_ref().map(slot_of).filter(|slot| patch.may_have(slot)) else { continue };
+                if cell.value.keys.contains(number) {
+                    return false;
+                }
+                if is_for_winner(key) {
+                    slots.insert(slot);
+                }
+            }
+            may_override(&slots, place)
         };
 
         let later = cell.chain.after(&winner.path);

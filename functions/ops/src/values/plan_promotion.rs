@@ -9,7 +9,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use api::promotions::State;
 use api::promotions::{PlanPromotion, PlannedRequest, PromotedService, Promotion};
 use api::values::NoValue;
-use deploys::doubts::UnreadTags;
 use deploys::file::{File, Files};
 use deploys::promotion::{self, Copied, Direction, Plan, Planner, Selection, Service};
 use deploys::services::UnclearName;
@@ -177,13 +176,13 @@ async fn plan_at_head(relay: &Relay, order: &Order, reach: &mut Reach<'_>, wante
     marks.sort_by_key(|mark| mark.created_at);
     let open: Vec<&Mark> = marks.iter().filter(|mark| matches!(mark.stage(), Stage::Proposed | Stage::Waiting | Stage::InBatch)).collect();
     let planned = plans(order, reach, known, paths, &read.texts, &open).map_err(|name| unclear(&name, layout_problem.as_deref()))?;
-    let mut plans = match planned {
-        Planned::Plans(plans) => plans,
+    let (mut plans, table) = match planned {
+        Planned::Plans(plans, table) => (plans, table),
         Planned::NeedsFiles(more) => return Ok(Attempt::NeedsFiles(more)),
     };
 
     let at = project.at(&*relay.forge, &head);
-    charts::add_doubts(at, reach, &read.texts, &mut plans).await.map_err(|error| unread(error.into()))?;
+    Box::pin(charts::add_doubts(at, reach, &read.texts, table, &mut plans)).await.map_err(|error| unread(error.into()))?;
 
     let holds: Vec<&Mark> = marks.iter().filter(|mark| mark.is_hold_in_force(&marks)).collect();
     let mut unmerged_holds: Vec<&Mark> = open.iter().copied().filter(|mark| mark.holds).collect();
@@ -271,7 +270,7 @@ pub(super) async fn read_files(at: At<'_>, paths: &BTreeSet<String>) -> ForgeRes
 }
 
 enum Planned {
-    Plans(Vec<(String, Plan)>),
+    Plans(Vec<(String, Plan)>, Box<Table>),
     NeedsFiles(BTreeSet<String>),
 }
 
@@ -284,18 +283,14 @@ fn plans(
     open: &[&Mark],
 ) -> Result<Planned, UnclearName> {
     with_files(reach, reach, known, paths, read, |known, files| {
-        let table = &Table::new(known);
-        let services = promotion::select(table, order.selection(), order.direction())?;
+        let table = Table::new(known);
+        let services = promotion::select(&table, order.selection(), order.direction())?;
         let needed = paths_of(&services);
         if !needed.is_subset(paths) {
             return Ok(Planned::NeedsFiles(needed));
         }
-        let mut plans = Planner::new(table, files, order.direction(), open, order.anchors).plans(services);
-        let unread_tags = UnreadTags::of(table);
-        for (_, plan) in &mut plans {
-            plan.doubts.extend(plan.edits.iter().filter_map(|file| unread_tags.doubt(file)));
-        }
-        Ok(Planned::Plans(plans))
+        let plans = Planner::new(&table, files, order.direction(), open, order.anchors).plans(services);
+        Ok(Planned::Plans(plans, Box::new(table)))
     })
 }
 

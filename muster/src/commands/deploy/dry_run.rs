@@ -56,10 +56,17 @@ pub(super) async fn show(
     Request::parse_body(&sent).map_err(|problems| wrong(options::mistakes(&problems, options::OF_REQUEST)))?;
 
     if let Some(change) = body.change.as_ref().filter(|change| is_asked && change["edits"].is_array()) {
-        let client = Client::connect(connection).await?;
-        let explained = |failure| to.label.explain(Options::explained(failure, &body, &to, screen));
-        let admission = rehearse(&client, sending.key.as_deref(), &body).await.map_err(explained)?;
-        notes.splice(..1, tried(&client, &to.target, change).await?.into_iter().chain(admission));
+        let checked = async {
+            let client = Client::connect(connection).await?;
+            let explained = |failure| to.label.explain(Options::explained(failure, &body, &to, screen));
+            let admission = rehearse(&client, sending.key.as_deref(), &body).await.map_err(explained)?;
+            Ok::<_, Failure>(tried(&client, &to.target, change).await?.into_iter().chain(admission))
+        };
+        let checked = Box::pin(checked).await;
+        if let (Err(_), Some(diff), false) = (&checked, diff, screen.is_json()) {
+            screen.content(diff);
+        }
+        notes.splice(..1, checked?);
     }
     show_dry_run(&body, &to.label, asked, diff, &notes, screen);
     Ok(())

@@ -99,7 +99,13 @@ impl Recorder<'_> {
                 }
             }
         }
-        let charts = outlines.iter().filter(|(path, outline)| is_chart(path) && outline.is_some()).map(|(path, _)| path.clone()).collect();
+        let exists = |path: &str| outlines.get(path).map_or_else(|| earlier.contains_key(path), Option::is_some);
+        // The copy of a dependency is no chart of a service, unless the layout has its values.
+        let is_copy = |chart: &str| {
+            let has_outer_chart = chart.rsplit_once("charts/").is_some_and(|(outer, _)| exists(&format!("{outer}Chart.yaml")));
+            has_outer_chart && layout.is_some_and(|layout| layout.declared(&chart.replace("Chart.yaml", "values.yaml")).is_none())
+        };
+        let charts = outlines.keys().filter(|path| is_chart(path) && exists(path) && !is_copy(path)).cloned().collect();
         for (chart, templates) in Box::pin(read_templates(project.at(&*self.relay.forge, head), &charts, &earlier)).await? {
             if let Some(Some(outline)) = outlines.get_mut(&chart) {
                 outline.templates = Some(templates);

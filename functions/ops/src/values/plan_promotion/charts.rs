@@ -3,8 +3,10 @@
 use std::collections::BTreeMap;
 
 use deploys::charts::{is_of_dependencies, other_app_version};
+use deploys::doubts::UnreadTags;
 use deploys::promotion::Plan;
-use pipeline::charts::{ChartChange, other_copies, other_defaults};
+use deploys::table::Table;
+use pipeline::charts::{ChartChange, other_copies, other_defaults, read_templates};
 use pipeline::contents::{self, Text, file_ids};
 use pipeline::forge::{At, ForgeResult};
 
@@ -14,6 +16,7 @@ pub(super) async fn add_doubts(
     at: At<'_>,
     reach: &Reach<'_>,
     texts: &BTreeMap<String, Text>,
+    mut table: Box<Table>,
     plans: &mut [(String, Plan)],
 ) -> ForgeResult<()> {
     let mut charts = BTreeMap::<&str, Vec<edits::Edit>>::new();
@@ -30,8 +33,18 @@ pub(super) async fn add_doubts(
 
     let of_copies = other_copies(at, &changes, &BTreeMap::new()).await?;
     let doubts: BTreeMap<String, _> = changes.iter().map(|change| change.path.to_owned()).zip(of_copies).collect();
-    let of_templates = other_defaults(at, &plans.iter().flat_map(|(_, plan)| plan.followed_charts.clone()).collect()).await?;
+    let followed = plans.iter().flat_map(|(_, plan)| plan.followed_charts.clone()).collect();
+    let of_templates = other_defaults(at, &followed, &table.known.outlines).await?;
+
+    // A commit may have changed the templates since Muster has stored them.
+    let unread_tags = UnreadTags::of(&table);
+    let ignoring = plans.iter().flat_map(|(_, plan)| &plan.edits).flat_map(|file| unread_tags.charts(file)).collect();
+    let present = read_templates(at, &ignoring, &table.known.outlines).await?;
+    table.known.set_templates(present);
+
+    let unread_tags = UnreadTags::of(&table);
     for (_, plan) in plans.iter_mut() {
+        plan.doubts.extend(plan.edits.iter().filter_map(|file| unread_tags.doubt(file)));
         plan.doubts.extend(plan.followed_charts.iter().filter_map(|chart| of_templates.get(chart)).cloned());
         plan.doubts.extend(plan.edits.iter().filter_map(|file| doubts.get(&file.path)).flatten().cloned());
     }

@@ -100,7 +100,7 @@ impl Check<'_> {
 
         for (commit, senders) in by_commit {
             let tags: BTreeSet<FollowedChart> = senders.iter().map(|(_, tag)| tag.clone()).collect();
-            let doubts = match other_defaults(At { commit, ..self.head }, &tags).await {
+            let doubts = match other_defaults(At { commit, ..self.head }, &tags, &BTreeMap::new()).await {
                 // After a force-push, the forge can delete the commit.
                 Err(ForgeError::NotFound { .. }) => tags.iter().filter_map(|tag| Some((tag.clone(), tag.doubt(None)?))).collect(),
                 doubts => doubts?,

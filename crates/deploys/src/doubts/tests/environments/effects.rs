@@ -22,7 +22,9 @@ fn shown(layout: &str, files: &[(&str, &str)]) -> (Vec<String>, String) {
 fn a_tag_that_no_template_reads_is_a_doubt() {
     let shared = "image: {repository: r/shop, tag: ''}";
     assert!(doubts(HELM, &chart(FIXED, shared), &[tag(PRE)]).starts_with("no template of its chart reads shop/pre.yaml image.tag"));
-    assert!(doubts(HELM, &chart(USUAL, shared), &[edit(PRE, json!(["job", "image", "tag"]), "v9")]).contains("no template"));
+    // Only its name shows that the file is for this chart.
+    let of_job = |path: &str| doubts(HELM, &chart(USUAL, shared), &[edit(path, json!(["job", "image", "tag"]), "v9")]);
+    assert_eq!([SHARED, PRE].map(|path| of_job(path).contains("no template")), [true, false]);
 
     for other in [
         edit(PRE, json!(["db", "image", "tag"]), "v9"),
@@ -109,4 +111,17 @@ fn a_file_that_the_layout_lacks_may_have_more_objects_for_a_patch() {
     };
     assert!(with("../base/app.yaml, worker.yaml").contains("several objects"));
     assert_eq!(with("../base/app.yaml"), "");
+}
+
+#[test]
+fn a_patch_for_another_object_hides_no_version() {
+    let base = format!("{}---\n{}", deployment("shop", "r/shop:v1"), deployment("shop-worker", "r/worker:v0"));
+    let replace = "[{op: replace, path: /spec/template/spec/containers/0/image, value: 'r/worker:v2'}]";
+    let label = "{target: {kind: Deployment}, patch: '[{op: add, path: /metadata/labels/team, value: red}]'}";
+    let target = "target: {kind: Deployment, name: shop-worker}";
+    for patches in [format!("{label}, {{{target}, patch: \"{replace}\"}}"), format!("{{{target}, path: more.yaml}}")] {
+        let [own, more] = [format!("patches: [{patches}]\n"), deployment("shop-worker", "r/worker:v2")];
+        let (values, _) = shown(KUSTOMIZE, &[(BASE, &base), (KUSTOMIZATION, &own), ("shop/pre/more.yaml", &more)]);
+        assert!(values.iter().any(|value| value.ends_with("v1")), "{patches}: {values:?}");
+    }
 }
