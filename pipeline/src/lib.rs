@@ -16,6 +16,7 @@ mod history;
 pub mod inherited_values;
 pub mod known_targets;
 pub mod outbound;
+pub mod overlays;
 pub mod past;
 pub mod promotions;
 pub mod proposals;

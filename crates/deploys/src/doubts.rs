@@ -2,6 +2,7 @@
 
 mod environments;
 mod needed_files;
+pub(crate) mod overlays;
 pub(crate) mod patches;
 mod templates;
 mod uses;
@@ -21,6 +22,7 @@ use crate::leaves::{self, keys_of, name_of};
 use crate::markers::{MARKER, is_marked};
 use crate::outline::kustomize_image;
 pub use environments::Environments;
+pub use overlays::Overlay;
 pub use templates::{FollowedChart, UnreadTags};
 pub(crate) use uses::Use;
 pub use uses::{is_of_one_service, other_uses};

@@ -123,7 +123,7 @@ async fn in_the_checkout_of_another_repository_a_path_starts_at_the_root() {
 
     let project: String = journey.world.scalar("SELECT project FROM merge_partition", ()).await;
     git(application.path(), &["remote", "set-url", "origin", &format!("https://forge.test/{project}.git")]);
-    assert!(command(&["set", SHOP, "tag=v3", "--dry-run"]).await.out.contains(&format!("services/cart/{SHOP}")));
+    assert_fails(&command(&["set", SHOP, "tag=v3", "--dry-run"]).await, 2, &format!("services/cart/{SHOP}"));
 }
 
 #[tokio::test]

@@ -7,10 +7,11 @@ use edits::images::KeyKind;
 use edits::{Action, Edit, Step};
 use model::paths::file_name;
 use model::request::{ChangedPlace, FileEdit};
+use serde_json::Value;
 
 use crate::file_names::{is_chart, is_kustomization};
 use crate::layout::{Chain, folder_of};
-use crate::leaves::keys_of;
+use crate::leaves::{keys_of, text_of};
 use crate::table::Table;
 use crate::templates::{APP_VERSION, Templates};
 use crate::versions::whole_value;
@@ -64,8 +65,29 @@ impl<'t> UnreadTags<'t> {
     }
 
     pub fn doubt(&self, file: &FileEdit) -> Option<Doubt> {
-        (!self.charts(file).is_empty()).then(|| unread_tag(&file.path, &file.edit))
+        if self.charts(file).is_empty() { self.of_number(file) } else { Some(unread_tag(&file.path, &file.edit)) }
     }
+
+    /// A doubt if the edit writes a number that the templates surely print in another form.
+    fn of_number(&self, FileEdit { path, edit }: &FileEdit) -> Option<Doubt> {
+        let Action::Set(value) = &edit.action else { return None };
+        if !is_changed_by_helm(value) {
+            return None;
+        }
+
+        let charts = self.chains.get(path.as_str())?.iter().filter_map(|chain| self.table.known.outlines.get(chain.chart.as_ref()?));
+        let mut templates = charts.filter_map(|chart| chart.templates.as_ref());
+        let place = ChangedPlace(Some(edit)).in_words(path);
+        let words =
+            format!("{place} would get a number that Helm prints in another form, as 1.1 for 1.10; put the tag of the source in quotes");
+        templates.any(|own| own.takes_app_version(&edits::place(&edit.at))).then(|| Code::IgnoredField.because(words))
+    }
+}
+
+/// Helm reads each number of the values as a float, and prints a million as `1e+06`.
+fn is_changed_by_helm(value: &Value) -> bool {
+    let text = text_of(value);
+    !value.is_string() && text.parse::<f64>().is_ok_and(|number| number >= 1e6 || number.to_string() != text)
 }
 
 pub(super) fn unread_tag(path: &str, edit: &Edit) -> Doubt {

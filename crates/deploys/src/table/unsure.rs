@@ -29,6 +29,13 @@ impl Table {
                 flaws.extend(self.leave_unsure_chart(cell));
             }
             line.cells.retain(|cell| {
+                let Key { path, place, .. } = self.key(cell);
+                let is_entry = place.as_ref().and_then(kustomize_image).is_some();
+                if is_entry && self.known.outlines.get(path).is_some_and(|outline| outline.replaces_tags) {
+                    flaws.insert(Flaw { path: path.clone(), cause: FlawCause::Replacement });
+                    return false;
+                }
+
                 let Some(patch) = self.patch_over(cell, &keys) else { return true };
                 flaws.insert(Flaw {
                     path: patch.file.clone(),

@@ -28,6 +28,8 @@ pub(crate) enum FlawCause {
     OtherDefault { chart: String, key: String },
     /// The file has a patch that the table has not applied.
     UnappliedPatch { is_listed: bool },
+    /// A replacement may override the `images` of the file.
+    Replacement,
 }
 
 /// The path, if the reader may know it.
@@ -43,7 +45,8 @@ impl Flaw {
             FlawCause::UnreadableChart { .. }
             | FlawCause::UnlistedBase { .. }
             | FlawCause::OtherDefault { .. }
-            | FlawCause::UnappliedPatch { .. } => None,
+            | FlawCause::UnappliedPatch { .. }
+            | FlawCause::Replacement => None,
         }
     }
 
@@ -70,6 +73,7 @@ impl Flaw {
                 let chart = shown_path(chart, may_read);
                 format!("the templates of {chart} do not show that an empty {key} stands for its appVersion; set a tag to see a version")
             }
+            FlawCause::Replacement => format!("Muster shows no tag that a replacement in {path} may override"),
             FlawCause::UnappliedPatch { is_listed } => {
                 let cure =
                     if *is_listed { "give its target the name of one object".to_owned() } else { format!("list it in {SERVICES_FILE}") };

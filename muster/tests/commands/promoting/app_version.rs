@@ -256,3 +256,17 @@ async fn the_templates_of_a_library_in_the_repository_count() {
     let warns = async || shop.run("olga", "deploys").await.err.contains("set a tag to see a version").then_some(());
     muster_tests::deadline::until("a warning about the templates", warns).await;
 }
+
+#[tokio::test]
+async fn a_promotion_copies_no_number_that_helm_prints_in_another_form() {
+    let shop = Shop::following("1.0.0", NO_TAG, &tag("v1")).await;
+    for (number, printed) in [("1.10", "1.1"), ("1234567", "1.234567e+06")] {
+        shop.commit(&[(STAGING, &tag(number))]).await;
+        assert_eq!(shop.runs_in("staging"), printed);
+        shop.promote("olga", "shop --yes", 1, "put the tag of the source in quotes").await;
+    }
+
+    shop.commit(&[(STAGING, &tag("812"))]).await;
+    shop.promote("olga", "shop --yes --wait", 0, "").await;
+    assert_eq!(shop.runs_in("prod"), "812");
+}

@@ -183,3 +183,19 @@ async fn a_sender_learns_no_key_of_a_file_that_it_may_not_read() {
         shop.expect("cy", &set("level=debug"), 0, "").await;
     }
 }
+
+#[tokio::test]
+async fn an_entry_for_an_image_that_a_component_renames_is_neither_promoted_nor_set() {
+    let component = "apps/mirror/kustomization.yaml";
+    let files = [
+        ("apps/cart/ENV/kustomization.yaml", "components: [../../mirror]\nimages: [{name: r/cart, newTag: VERSION}]\n"),
+        (component, "kind: Component\nimages: [{name: r/cart, newName: m/cart}]\n"),
+    ];
+    let shop = Shop::with_entries("- files: 'apps/{service}/{environment}/kustomization.yaml'", &files).await;
+    let set = "set apps/cart/prod/kustomization.yaml images[name=r/cart].newTag=1.5.0 --wait";
+    shop.promote("olga", "cart --yes", 1, "a component renames it").await;
+    shop.expect("olga", set, 1, "a component renames it").await;
+
+    shop.commit(&[(component, "kind: Component\nimages: [{name: r/db, newName: m/db}]\n")]).await;
+    shop.expect("olga", set, 0, "").await;
+}

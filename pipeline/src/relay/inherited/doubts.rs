@@ -20,6 +20,7 @@ use shared::read::values::promotions;
 use super::{Member, texts_at};
 use crate::charts::read_templates;
 use crate::forge::At;
+use crate::overlays::useless_entries;
 use crate::relay::{DraftScope, EffectError, Relay};
 use crate::service_layouts::{ServiceLayouts, StoredLayout};
 
@@ -80,6 +81,7 @@ impl Relay {
         let mut found = check.in_files(members);
         Box::pin(check.add_of_environments(&mut found)).await?;
         Box::pin(check.excuse_promotions(&mut found)).await?;
+        Box::pin(check.add_of_overlays(&mut found)).await?;
         Box::pin(check.add_of_dependencies(&mut found)).await?;
         Box::pin(check.add_of_earlier_templates(&mut found)).await?;
         Box::pin(check.add_of_cleared_tags(&mut found)).await?;
@@ -208,6 +210,26 @@ impl Check<'_> {
                 more.retain(|doubt| !is_other_use(doubt));
             }
             doubts.append(&mut more);
+        }
+        Ok(())
+    }
+
+    /// Only in declared files. A rollback returns to a state that has run.
+    async fn add_of_overlays(&self, found: &mut [Found<'_>]) -> Result<(), EffectError> {
+        let Some(layout) = self.layout.and_then(|stored| stored.layout.as_ref()) else { return Ok(()) };
+        let mut edits = Vec::new();
+        for (number, one) in found.iter().enumerate() {
+            let (_, change) = one.member;
+            for file in change.edits() {
+                let text = self.base.get(&file.path).and_then(|base| base.text.as_ref()?.as_deref().ok());
+                if !change.is_rollback() && layout.declared(&file.path).is_some() {
+                    edits.extend(text.map(|text| (number, file, text)));
+                }
+            }
+        }
+
+        for (number, doubt) in useless_entries(self.head, edits).await? {
+            found[number].doubts.insert(doubt);
         }
         Ok(())
     }

@@ -1,4 +1,4 @@
-//! Finds the doubts that only the other files of a chart show: a copy of a dependency, its templates, and an undeclared `appVersion`.
+//! Finds the doubts that only other files show: a copy of a dependency, templates, a component, and an undeclared `appVersion`.
 
 use std::collections::BTreeMap;
 
@@ -9,6 +9,7 @@ use deploys::table::Table;
 use pipeline::charts::{ChartChange, other_copies, other_defaults, read_templates};
 use pipeline::contents::{self, Text, file_ids};
 use pipeline::forge::{At, ForgeResult};
+use pipeline::overlays::useless_entries;
 
 use super::reach::Reach;
 
@@ -47,6 +48,15 @@ pub(super) async fn add_doubts(
         plan.doubts.extend(plan.edits.iter().filter_map(|file| unread_tags.doubt(file)));
         plan.doubts.extend(plan.followed_charts.iter().filter_map(|chart| of_templates.get(chart)).cloned());
         plan.doubts.extend(plan.edits.iter().filter_map(|file| doubts.get(&file.path)).flatten().cloned());
+    }
+
+    let mut edits = Vec::new();
+    for (number, (_, plan)) in plans.iter().enumerate() {
+        edits.extend(plan.edits.iter().filter_map(|file| Some((number, file, texts.get(&file.path)?.as_deref().ok()?))));
+    }
+    let of_overlays = useless_entries(at, edits).await?;
+    for (number, doubt) in of_overlays {
+        plans[number].1.doubts.insert(doubt);
     }
     compare_app_versions(at, reach, plans).await
 }

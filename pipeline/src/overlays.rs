@@ -1,0 +1,36 @@
+//! Reads the components of kustomizations, to find the entries of `images` that have no effect.
+
+use std::collections::BTreeMap;
+
+use api::doubts::Doubt;
+use deploys::doubts::Overlay;
+use deploys::inheritance::Texts;
+use model::request::FileEdit;
+
+use crate::contents::{file_ids, texts};
+use crate::forge::{At, ForgeResult};
+
+/// Each edit comes with a number and the text of its file, and each doubt has that number. Only a component costs a call.
+///
+/// # Errors
+/// The forge did not answer.
+pub async fn useless_entries(at: At<'_>, mut edits: Vec<(usize, &FileEdit, &str)>) -> ForgeResult<Vec<(usize, Doubt)>> {
+    edits.retain(|(_, file, _)| Overlay::has_entry(file));
+    let mut overlays = BTreeMap::new();
+    for (_, file, text) in &edits {
+        overlays.entry(&file.path).or_insert_with(|| Overlay::of(&file.path, text));
+    }
+
+    let mut paths: Vec<&String> = overlays.values().flat_map(|overlay| &overlay.components).collect();
+    paths.sort();
+    paths.dedup();
+    let ids = Vec::from_iter(file_ids(at, &paths).await?);
+    let read = texts(at, &ids).await?;
+    let components: Texts = ids.into_iter().map(|(path, _)| path).zip(read).collect();
+
+    let mut doubts = Vec::new();
+    for (number, FileEdit { path, edit }, _) in &edits {
+        doubts.extend(overlays[path].doubt(path, edit, &components).map(|doubt| (*number, doubt)));
+    }
+    Ok(doubts)
+}
