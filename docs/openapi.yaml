@@ -870,6 +870,7 @@ paths:
           schema: { $ref: "#/components/schemas/RelationshipId" }
         - name: status
           in: query
+          description: For a period, ACTIVE also finds the roles that are CLOSED at its end.
           schema: { $ref: "#/components/schemas/AccessStatus" }
         - name: partition
           in: query
@@ -2233,6 +2234,7 @@ components:
         reason: { $ref: "#/components/schemas/TextOrNull" }
         values: { $ref: "#/components/schemas/ChangedValues" }
         changes: { type: array, items: { type: string }, description: "Only of an open proposal whose `values` do not show all that it changes." }
+        approved_by: { type: array, items: { type: string }, description: The persons whose approvals have admitted its request. Omitted if empty. }
         approvals:
           description: Only of an open proposal.
           type: [object, "null"]

@@ -43,12 +43,14 @@ pub fn from_now(text: &str) -> Result<String, String> {
 
 /// Converts a duration before now, a day (its start, in UTC) or a full time to the format of the API.
 pub fn past_start(text: &str) -> Result<String, String> {
-    read(text, |length| OffsetDateTime::now_utc() - length, Some)?.format(&Rfc3339).map_err(|why| why.to_string())
+    read(text.trim_end_matches(" ago"), |length| OffsetDateTime::now_utc() - length, Some)?.format(&Rfc3339).map_err(|why| why.to_string())
 }
 
 /// As [`past_start`], but a day means its end.
 pub fn past_end(text: &str) -> Result<String, String> {
-    read(text, |length| OffsetDateTime::now_utc() - length, Date::next_day)?.format(&Rfc3339).map_err(|why| why.to_string())
+    read(text.trim_end_matches(" ago"), |length| OffsetDateTime::now_utc() - length, Date::next_day)?
+        .format(&Rfc3339)
+        .map_err(|why| why.to_string())
 }
 
 /// As [`past_start`], but a day stays a day.
@@ -122,6 +124,11 @@ mod tests {
     #![allow(clippy::unwrap_used)]
 
     use super::*;
+
+    #[test]
+    fn only_a_time_in_the_past_may_end_with_ago() {
+        assert!(past_day_or_time("2h ago").is_ok() && past_end("7 days ago").is_ok() && until("2h ago").is_err());
+    }
 
     #[test]
     fn a_time_can_have_any_usual_form() {

@@ -51,6 +51,9 @@ pub struct SentService {
     pub changes: Vec<String>,
     /// Only of an open proposal.
     pub approvals: Option<Approvals>,
+    /// The persons whose approvals have admitted its request.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub approved_by: Vec<String>,
     pub may_decide: bool,
     pub may_withdraw: bool,
     /// The requests that hold one of its keys, unless another change has come between.

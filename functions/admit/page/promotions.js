@@ -38,14 +38,14 @@ export function inboxRows(proposals) {
 }
 
 /** @param {ServiceOfPromotion} one */
-function serviceRow({ service, status, why, operation_id, proposal_id, values, changes, approvals }) {
+function serviceRow({ service, status, why, operation_id, proposal_id, values, changes, approvals, approved_by }) {
   const isRequest = status in REQUEST_STATES && operation_id;
   const address = isRequest ? `#/request/${operation_id}` : `#/proposals/${proposal_id}`;
   const waits = approvals
     && [approversInWords(approvals.needed, approvals.approvers), approvals.given > 0 && ` It has ${approvals.given}.`];
   return element("li", { "aria-label": service },
     element("div", {}, element("strong", {}, link(address, service)), valueList(values), changeList(changes),
-      element("div", { class: "quiet" }, waits, why && sentence(why))),
+      element("div", { class: "quiet" }, waits, approved_by && `Approved by ${approved_by.join(", ")}. `, why && sentence(why))),
     element("div", { class: "buttons" }, label(isRequest ? REQUEST_STATES : PROPOSAL_STATES, status)));
 }
 

@@ -9,8 +9,9 @@ use tokio::task::JoinSet;
 
 /// The rule of this target in `files.yaml` asks for a review after 90 days. The story has adopted these accesses.
 const AGE_ACCESSES: &str = "UPDATE binding JOIN operation ON operation.operation_id = binding.granted_by_operation_id \
+    JOIN binding_history history ON history.subject_id = binding.subject_id AND history.target_key = binding.target_key \
     SET binding.created_at = binding.created_at - INTERVAL 91 DAY, operation.created_at = operation.created_at - INTERVAL 91 DAY, \
-        operation.settled_at = operation.settled_at - INTERVAL 91 DAY \
+        operation.settled_at = operation.settled_at - INTERVAL 91 DAY, history.at = history.at - INTERVAL 91 DAY \
     WHERE binding.target_key = 'billing-db' AND binding.subject_id IN ('bob@example.com', 'dana@example.com', 'hana@example.com')";
 
 /// Muster pauses between two looks at the apply job, to spare a forge's rate limit. The demo's forge has none.

@@ -1,7 +1,7 @@
 //! `muster accesses`: lists who has access to what.
 
 use admit::csv;
-use api::accesses::Access;
+use api::accesses::{Access, AccessPage};
 use clap::Args;
 use model::ids::Principal;
 use model::moment::Moment;
@@ -90,10 +90,8 @@ pub async fn accesses(client: &Client, wanted: Accesses, screen: &Screen) -> Res
     }
     let served = Served::for_labels(client).await;
     all.accesses.iter_mut().for_each(|access| served.add_label(access));
-    // A list has no room for the gaps. Programs expect a list after `--at`.
-    if screen.is_json() && is_period(&filters) && !has_at {
-        screen.answer(&json!(all), |_| {});
-        return Ok(());
+    if screen.is_json() && (has_at || is_period(&filters)) {
+        add_gaps(&mut all)?;
     }
     let shown = screen.typed_answer(&Value::Array(all.accesses), |found: Vec<Access>, screen| {
         match (screen.is_terminal(), is_period(&filters)) {
@@ -119,6 +117,23 @@ pub async fn accesses(client: &Client, wanted: Accesses, screen: &Screen) -> Res
         }
     });
     client.understood(shown).await
+}
+
+/// A program reads only the list, so each entry has the gaps. An empty list would say that nobody had access.
+fn add_gaps(all: &mut AccessPage<Value>) -> Result<(), Failure> {
+    if all.accesses.is_empty() && (all.is_unknown_target || !all.gaps.is_empty()) {
+        let detail = "Muster cannot tell whether somebody had access then";
+        let problem = json!({
+            "type": "about:blank", "title": "NotFound", "detail": detail, "gaps": all.gaps, "is_unknown_target": all.is_unknown_target,
+        });
+        return Err(Failure::new(Kind::NotFound, detail).with(problem));
+    }
+    if !all.gaps.is_empty() {
+        for access in &mut all.accesses {
+            access["gaps"] = json!(all.gaps);
+        }
+    }
+    Ok(())
 }
 
 fn row_for_people(access: &Access, served: &Served) -> [String; 7] {

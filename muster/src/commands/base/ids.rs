@@ -107,7 +107,7 @@ pub fn only(part: &IdPart, mut found: Vec<Candidate>) -> Result<String, Failure>
         return Err(Failure::new(Kind::Usage, lines.join("\n")));
     }
     found.pop().map(|one| one.id).ok_or_else(|| {
-        let message = format!("you can see no request or proposal whose id begins or ends with {part}. An old one needs its whole id");
+        let message = format!("you can see no request or proposal whose id begins or ends with {part}. An old one needs its whole id, and a promotion that or its last 8 characters");
         Failure::new(Kind::NotFound, message).then("List your requests: muster list\nList the proposals that wait for you: muster inbox")
     })
 }

@@ -50,6 +50,9 @@ pub fn show(promotion: &SentPromotion, screen: &Screen) {
         for line in service.values.iter().map(describe::changed_value).chain(service.changes.iter().cloned()) {
             screen.say(&format!("  {line}"));
         }
+        if !service.approved_by.is_empty() {
+            screen.say(&format!("  approved by {}", service.approved_by.join(", ")));
+        }
     }
 }
 

@@ -84,9 +84,9 @@ async fn a_date_of_a_commit_counts_only_between_two_reads() {
 
     shop.expect("olga", "accesses --at 2999-01-01", 2, "--at: the time is in the future").await;
     shop.expect("olga", "accesses --target bd --since 1h", 0, "Muster knows no target bd").await;
-    let unknown = shop.expect("olga", "accesses --target bd --since 2019-01-01 --until 2019-01-01 --json", 0, "").await.json();
-    assert_eq!(json!([unknown["accesses"], unknown["is_unknown_target"], unknown["gaps"][0]["partition"]]), json!([[], true, "default"]));
-    assert_eq!(shop.expect("olga", "accesses --at 2019-01-01 --json", 0, "").await.json(), json!([]));
+    let unknown = shop.expect("olga", "accesses --target bd --at 2019-01-01 --json", 4, "").await.json();
+    assert_eq!(json!([unknown["is_unknown_target"], unknown["gaps"][0]["partition"]]), json!([true, "default"]));
+    assert_eq!(shop.expect("olga", "accesses --target bd --json", 0, "").await.json(), json!([]));
     shop.expect("olga", "accesses --since 2999-01-01 --until 2999-01-01", 2, "--since: the time is in the future").await;
     shop.expect("olga", "accesses --at 2019-01-01 --csv", 0, "NOT COMPLETE: The records of the partition default").await;
     shop.expect("olga", &format!("deploys --at {seen:.10}"), 0, "cart\tprod\tv2").await;
@@ -108,6 +108,11 @@ async fn the_records_of_a_target_are_complete_only_from_its_adoption() {
     assert_eq!(today.out.split('\t').count(), 12, "a day has the column for the end");
     let since = shop.expect("olga", &format!("accesses --target db --since {adopted}"), 0, "ann\tdb").await;
     assert!(!since.err.contains("complete"), "{since:?}");
+
+    let listed = async |options: &str| shop.expect("olga", &format!("accesses --target db {options} --json"), 0, "").await.json();
+    assert_eq!(listed("--since 2021-01-01").await[0]["gaps"][0]["partition"], "default");
+    assert_eq!(listed(&format!("--since {adopted}")).await[0]["gaps"], Value::Null);
+    assert_eq!(listed(&format!("--since {adopted} --person bo")).await, json!([]));
 }
 
 #[tokio::test]

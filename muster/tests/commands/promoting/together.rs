@@ -45,6 +45,8 @@ async fn one_command_each_approves_undoes_and_releases_eleven_services() {
     shop.expect("ann", &format!("watch {id}"), 0, "MERGED").await;
     assert_eq!((versions(), shop.journey.forge.merge_requests().len()), (["imageTag: v2"; 11].map(str::to_owned), 1));
 
+    shop.expect("ann", &format!("show {id}"), 0, "v1 → v2\n  approved by bob@x.org").await;
+
     // On-call has neither sent nor approved the promotion.
     assert!(!shop.expect("ann", &format!("show {id}"), 0, "is MERGED").await.out.contains("rolled back"));
     let first = shop.expect("cy", &format!("rollback {id} --yes --wait -m bad"), 0, "muster release").await;

@@ -197,8 +197,9 @@ pub async fn accesses(store: &Store, filter: &AccessFilter, page: &Page<AccessCu
         },
     };
     let mut items = rows.into_iter().map(view_from).collect::<Result<Vec<_>, _>>()?;
-    if matches!(filter.when, When::During { .. }) {
+    if let When::During { until, .. } = filter.when {
         items = period::in_order(store, filter, &own, target.as_ref(), page, items).await?;
+        period::close_ended(&mut items, until);
     }
     grants::complete(store, &mut items).await?;
     let mut listed = Listed::cut(items, page.limit, |last| AccessCursor::text_after(last, filter.when));
@@ -275,13 +276,7 @@ impl AccessFilter {
         parameters.extend(before.into_iter().map(Sql::from));
         parameters.extend(chosen);
         parameters.extend(after.map(Sql::from));
-        let mut of_filter = self.parameters(own);
-        // The status needs the end of the period: as a column, and in its condition.
-        if let When::During { until, .. } = self.when {
-            parameters.insert(0, until.into());
-            of_filter.insert(1, until.into());
-        }
-        parameters.extend(of_filter);
+        parameters.extend(self.parameters(own));
         parameters.push(limit.into());
         store.rows::<Columns>(sql, parameters).await
     }

@@ -159,6 +159,7 @@ fn of_request(request: &RequestAnswer) -> SentService {
         operation_id: Some(request.operation_id.clone()),
         reason: request.origin.reason.clone(),
         values: request.values.clone(),
+        approved_by: request.origin.approvers.clone(),
         may_withdraw: request.may_withdraw,
         ..SentService::default()
     }
@@ -181,6 +182,7 @@ fn of_proposal(proposal: &ProposalAnswer) -> SentService {
         values: proposal.values.clone(),
         changes: if is_open && !has_all_values { proposal.changes.clone() } else { Vec::new() },
         approvals: is_open.then(|| Approvals { given: proposal.given, needed: proposal.needed, approvers: proposal.approvers.clone() }),
+        approved_by: Vec::new(),
         may_decide: proposal.may_decide,
         may_withdraw: proposal.may_withdraw,
         holds: Vec::new(),

@@ -4,6 +4,7 @@
 
 use model::ids::{PartitionKey, Principal, SubjectId, TargetKey};
 use model::moment::Moment;
+use model::state::AccessStatus;
 use serde_json::json;
 
 use super::statements::BY_KEYS;
@@ -30,6 +31,15 @@ pub async fn last_adoption(store: &Store, partition: &PartitionKey, target: Opti
     };
     let params = (partition, target.clone(), target, Principal::muster(), Principal::branch());
     Ok(store.first::<(Moment,)>(READ_LAST_ADOPTION, params).await?.map(|(at,)| at))
+}
+
+/// Gives the status CLOSED to each role that had ended before the end of the period.
+pub(super) fn close_ended(grants: &mut [AccessView], until: Moment) {
+    for grant in grants {
+        if grant.ended_at.as_deref().is_some_and(|end| Moment::parse(end).is_ok_and(|end| end < until)) {
+            grant.status = AccessStatus::Closed;
+        }
+    }
 }
 
 /// The entries of this page, and one more if another page follows.

@@ -114,15 +114,13 @@ macro_rules! end_of_grant {
     };
 }
 
-/// The state at the end of the period, which is its parameter. A grant that had ended by then is CLOSED.
+/// The state at the end of the period. A grant that had ended by then counts as ACTIVE, so a search for that state finds it.
 macro_rules! status_in_period {
     () => {
         concat!(
-            "CASE WHEN ",
+            "IF(moved.to_status IN ({AccessStatus::Revoking}, {AccessStatus::Failed}) AND COALESCE(",
             end_of_grant!(),
-            " < CAST(? AS DATETIME(6)) THEN {AccessStatus::Closed} \
-                WHEN moved.to_status IN ({AccessStatus::Revoking}, {AccessStatus::Failed}) THEN moved.to_status \
-                ELSE {AccessStatus::Active} END"
+            " > moved.at, TRUE), moved.to_status, {AccessStatus::Active})"
         )
     };
 }
