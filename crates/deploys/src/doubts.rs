@@ -1,5 +1,6 @@
 //! Finds the edits that would have no effect, or half an effect. A round and the plan of a promotion both ask here.
 
+mod entries;
 mod environments;
 mod needed_files;
 pub(crate) mod overlays;

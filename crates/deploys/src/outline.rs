@@ -2,7 +2,7 @@
 //!
 //! These names decide which value overrides which. An outline has no value.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::OnceLock;
 
 use edits::images::ImageRef;
@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::deployed::{Certainty, each_version};
-use crate::doubts::overlays::replaces_tags;
+use crate::doubts::overlays::unsure_entries;
 use crate::doubts::patches::Patch;
 use crate::file::File;
 use crate::file_names::{is_chart, is_kustomization};
@@ -49,9 +49,9 @@ pub struct Outline {
     /// Of a kustomization.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) patches: Vec<Patch>,
-    /// A replacement of the kustomization may override its `images`.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) replaces_tags: bool,
+    /// The entries of a kustomization's `images` that something else in it may override.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) unsure_entries: BTreeSet<String>,
     #[serde(skip)]
     positions: Positions,
 }
@@ -125,7 +125,7 @@ impl Outline {
         if is_kustomization(file.path) {
             outline.new_names = new_names(documents);
             outline.bases = bases(file.path, documents);
-            outline.replaces_tags = replaces_tags(documents);
+            outline.unsure_entries = unsure_entries(documents);
             outline.patches = Patch::all_of(file.path, documents);
         }
         outline

@@ -8,6 +8,7 @@ use model::request::FileEdit;
 
 use super::environments::{chains_with, is_digest, sets_digest, tag_of};
 use super::may_be_ignored;
+use super::patches::Patch;
 use super::templates::is_unread;
 use crate::file_names::is_kustomization;
 use crate::inheritance::Readers;
@@ -31,6 +32,15 @@ impl Readers {
         }
         let with_digests: BTreeSet<&String> = table.known.keys.iter().filter(|key| is_digest(key)).map(|key| &key.path).collect();
 
+        // The entries of Kustomize's `images` that are known to match a container.
+        let mut matching = BTreeSet::new();
+        for cell in table.lines.iter().flat_map(|line| &line.cells) {
+            let keys = || cell.value.keys.iter().map(|key| &table.known.keys[*key]);
+            if keys().any(|key| !is_kustomization(&key.path)) {
+                matching.extend(keys().filter_map(|key| Some((&key.path, kustomize_image(key.place.as_ref()?)?))));
+            }
+        }
+
         let outlines = &table.known.outlines;
         let mut wanted = BTreeSet::<&String>::new();
         let mut patches = BTreeSet::new();
@@ -48,7 +58,17 @@ impl Readers {
                 && !edits.iter().any(|other| sets_digest(other, file));
             let seems_unread = is_unread(&table, &chains, path, edit);
 
-            if has_later_files || may_meet_patch || may_have_other_use || may_be_pinned || seems_unread || may_be_ignored(edit) {
+            let has_inline_version = outlines.get(path).is_some_and(|own| own.patches.iter().any(Patch::has_inline_version));
+            let may_be_idle = kustomize_image(edit).is_some_and(|name| has_inline_version || !matching.contains(&(path, name)));
+
+            if has_later_files
+                || may_be_idle
+                || may_meet_patch
+                || may_have_other_use
+                || may_be_pinned
+                || seems_unread
+                || may_be_ignored(edit)
+            {
                 wanted.extend(chains.iter().copied().flat_map(Chain::paths));
             }
             if may_meet_patch {

@@ -1,4 +1,6 @@
-//! Finds the entries of Kustomize's `images` that a replacement or a component of their kustomization makes useless.
+//! Finds the entries of Kustomize's `images` that a replacement, a transformer or a component of their kustomization makes useless.
+
+use std::collections::BTreeSet;
 
 use api::doubts::{Code, Doubt};
 use edits::{Action, Edit, Format};
@@ -13,7 +15,9 @@ use crate::outline::kustomize_image;
 /// What one kustomization does to the images beside its entries.
 pub struct Overlay {
     replaces_tags: bool,
-    /// The paths at which its components can have their kustomizations.
+    /// The texts of the transformers that it has itself.
+    transformers: Vec<String>,
+    /// The files of its other transformers, and the paths at which its components can have their kustomizations.
     pub components: Vec<String>,
 }
 
@@ -26,7 +30,7 @@ fn documents_of(text: &str) -> Vec<Value> {
 }
 
 /// Whether it writes the tag of a container from something else than an image. Kustomize does that after `images`.
-pub(crate) fn replaces_tags(kustomization: &[Value]) -> bool {
+fn replaces_tags(kustomization: &[Value]) -> bool {
     let is_image = |field: &Value| field.as_str().is_some_and(|field| field.ends_with(".image"));
     let writes_tag = |target: &Value| {
         let options = &target["options"];
@@ -38,17 +42,34 @@ pub(crate) fn replaces_tags(kustomization: &[Value]) -> bool {
     from_others.filter_map(|item| item["targets"].as_array()).flatten().any(writes_tag)
 }
 
+/// The names of the entries that a replacement or a second entry may override.
+pub(crate) fn unsure_entries(kustomization: &[Value]) -> BTreeSet<String> {
+    let has_replacement = replaces_tags(kustomization);
+    let mut seen = BTreeSet::new();
+    let names = items(kustomization, "images").filter_map(|image| image["name"].as_str());
+    names.filter(|name| has_replacement || !seen.insert(*name)).map(str::to_owned).collect()
+}
+
 impl Overlay {
     pub fn has_entry(FileEdit { path, edit }: &FileEdit) -> bool {
         is_kustomization(path) && matches!(edit.action, Action::Set(_)) && kustomize_image(edit).is_some()
     }
 
     pub fn of(path: &str, text: &str) -> Self {
-        // Most have neither, and a large one takes long to parse.
-        let documents = if text.contains("components") || text.contains("replacements") { documents_of(text) } else { Vec::new() };
+        // Most have none of these, and a large one takes long to parse.
+        let has_more = ["components", "replacements", "transformers"].iter().any(|key| text.contains(key));
+        let documents = if has_more { documents_of(text) } else { Vec::new() };
+        let (inline, in_files): (Vec<&str>, Vec<&str>) =
+            items(&documents, "transformers").filter_map(Value::as_str).partition(|item| item.contains(':'));
+
         let folders = items(&documents, "components").filter_map(Value::as_str).filter(|folder| !folder.contains([':', '?']));
-        let files = folders.flat_map(|folder| KUSTOMIZATIONS.map(|name| path_from(path, &format!("{folder}/{name}"))));
-        Self { components: files.flatten().collect(), replaces_tags: replaces_tags(&documents) }
+        let mut relative: Vec<String> = folders.flat_map(|folder| KUSTOMIZATIONS.map(|name| format!("{folder}/{name}"))).collect();
+        relative.extend(in_files.into_iter().map(str::to_owned));
+        Self {
+            components: relative.iter().filter_map(|file| path_from(path, file)).collect(),
+            transformers: inline.into_iter().map(str::to_owned).collect(),
+            replaces_tags: replaces_tags(&documents),
+        }
     }
 
     /// `texts` has its components. The sender may not be allowed to read them, so the doubt names none.
@@ -63,6 +84,13 @@ impl Overlay {
             return Some(
                 Code::IgnoredField.because(format!("{place} matches no image, because a component renames it; write the new name there")),
             );
+        }
+
+        let in_files = self.components.iter().filter_map(|file| texts.get(file)?.as_ref().ok());
+        let mut transformers = self.transformers.iter().chain(in_files).flat_map(|text| documents_of(text));
+        let sets_version = |image: &Value| image["name"] == name && (!image["newTag"].is_null() || !image["digest"].is_null());
+        if transformers.any(|one| one["kind"] == "ImageTagTransformer" && sets_version(&one["imageTag"])) {
+            return Some(Code::Overridden.because(format!("a transformer overrides {place}; set the tag there")));
         }
         self.replaces_tags.then(|| Code::Overridden.because(format!("a replacement in the same file may override {place}; set its source")))
     }
@@ -86,6 +114,17 @@ mod tests {
         let with = |image: &str| has_doubt("components: [../mirror]", &format!("images: [{image}]"));
         let images = ["{name: r/shop, newName: m/shop}", "{name: r/db, newName: m/db}", "{name: r/shop, newTag: v1}"];
         assert_eq!(images.map(with), [true, false, false]);
+    }
+
+    #[test]
+    fn only_a_transformer_of_the_same_image_is_a_doubt() {
+        let with = |name: &str| {
+            has_doubt(
+                "transformers: [../mirror/kustomization.yaml]",
+                &format!("kind: ImageTagTransformer\nimageTag: {{name: {name}, newTag: t1}}"),
+            )
+        };
+        assert_eq!(["r/shop", "r/db"].map(with), [true, false]);
     }
 
     #[test]

@@ -37,7 +37,7 @@ impl Patch {
         lists.filter_map(Value::as_array).flatten().map(|item| Self::of(kustomization, item)).collect()
     }
 
-    fn of(kustomization: &str, item: &Value) -> Self {
+    pub(super) fn of(kustomization: &str, item: &Value) -> Self {
         let relative = item["path"].as_str().or(item.as_str()).filter(|path| !path.contains(['\n', ':']));
         let target = &item["target"];
         let [kind, name] = ["kind", "name"].map(|key| target[key].as_str().filter(|text| is_plain_name(text)).map(str::to_owned));
@@ -49,6 +49,10 @@ impl Patch {
             name,
             inline: item["patch"].as_str().map(slots_of_versions),
         }
+    }
+
+    pub(super) fn has_inline_version(&self) -> bool {
+        self.inline.as_ref().is_some_and(|slots| !slots.is_empty())
     }
 
     /// Whether a key of its file with this slot can be its own.
@@ -75,7 +79,7 @@ pub(crate) fn may_override(versions: &BTreeSet<String>, place: &Edit) -> bool {
 }
 
 /// Whether the environment may have objects in other files than these.
-fn has_unlisted_resources(layers: &[&File<'_>]) -> bool {
+pub(super) fn has_unlisted_resources(layers: &[&File<'_>]) -> bool {
     let is_listed = |resource: &str| {
         layers
             .iter()

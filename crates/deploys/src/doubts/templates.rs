@@ -92,14 +92,18 @@ fn is_changed_by_helm(value: &Value) -> bool {
 
 pub(super) fn unread_tag(path: &str, edit: &Edit) -> Doubt {
     Code::IgnoredField.because(format!(
-        "no template of its chart reads {}, so the image would stay; set the key that the templates read",
+        "no template of its chart reads {}, so it would have no effect; set a key that the templates read",
         ChangedPlace(Some(edit)).in_words(path)
     ))
 }
 
-/// Whether the edit sets a tag that the charts of all these environments ignore.
+/// Whether the edit sets a tag or a digest that the charts of all these environments ignore.
 pub(super) fn is_unread(table: &Table, chains: &[&Chain], path: &str, edit: &Edit) -> bool {
-    let sets_tag = matches!(edit.action, Action::Set(_)) && matches!(KeyKind::of_place(&edit.at), KeyKind::Tag | KeyKind::Image);
+    let sets_tag = match (&edit.action, KeyKind::of_place(&edit.at)) {
+        (Action::Set(_), KeyKind::Tag | KeyKind::Image) => true,
+        (Action::Set(digest), KeyKind::Digest) => digest.as_str().is_some_and(|digest| !digest.is_empty()),
+        _ => false,
+    };
     // A template may read a YAML alias of the key.
     sets_tag && !edit.anchors && !chains.is_empty() && chains.iter().all(|chain| chart_ignores(table, chain, path, edit))
 }

@@ -30,8 +30,8 @@ impl Table {
             }
             line.cells.retain(|cell| {
                 let Key { path, place, .. } = self.key(cell);
-                let is_entry = place.as_ref().and_then(kustomize_image).is_some();
-                if is_entry && self.known.outlines.get(path).is_some_and(|outline| outline.replaces_tags) {
+                let entry = place.as_ref().and_then(kustomize_image).zip(self.known.outlines.get(path));
+                if entry.is_some_and(|(name, outline)| outline.unsure_entries.contains(name)) {
                     flaws.insert(Flaw { path: path.clone(), cause: FlawCause::Replacement });
                     return false;
                 }

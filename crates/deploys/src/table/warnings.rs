@@ -28,7 +28,7 @@ pub(crate) enum FlawCause {
     OtherDefault { chart: String, key: String },
     /// The file has a patch that the table has not applied.
     UnappliedPatch { is_listed: bool },
-    /// A replacement may override the `images` of the file.
+    /// A replacement or a second entry may override the `images` of the file.
     Replacement,
 }
 
@@ -73,7 +73,7 @@ impl Flaw {
                 let chart = shown_path(chart, may_read);
                 format!("the templates of {chart} do not show that an empty {key} stands for its appVersion; set a tag to see a version")
             }
-            FlawCause::Replacement => format!("Muster shows no tag that a replacement in {path} may override"),
+            FlawCause::Replacement => format!("Muster shows no tag that a replacement or a second entry in {path} may override"),
             FlawCause::UnappliedPatch { is_listed } => {
                 let cure =
                     if *is_listed { "give its target the name of one object".to_owned() } else { format!("list it in {SERVICES_FILE}") };

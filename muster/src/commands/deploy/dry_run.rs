@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::time::Duration;
 
-use api::admissions::NewRequest;
+use api::admissions::{Admitted, ItemResult, ItemResults, NewRequest};
 use api::doubts::{Doubt, Doubts, TriedChange, TryChange, rejection};
 use api::values::{NoValue, RefusedValue};
 use deploys::doubts::{of_edits, other_uses};
@@ -17,14 +17,15 @@ use model::paths::folders_above;
 use model::request::{Change, FileEdit, Request, check_form, keep_types};
 use model::secrets::Patterns;
 use places::Places;
+use reqwest::Method;
 use serde::Deserialize;
 use serde_json::{Value, json};
+use uuid::Uuid;
 
 use super::location::Location;
-use super::rollback::rehearse;
 use super::{Options, addressed, diff, forms, show_dry_run, wrong};
 use crate::client::failure::{Failure, Kind};
-use crate::client::{Answer, Client, Connection};
+use crate::client::{Answer, Call, Client, Connection};
 use crate::commands::base::options;
 use crate::commands::base::repository::Files;
 use crate::screen::Screen;
@@ -70,6 +71,27 @@ pub(super) async fn show(
     }
     show_dry_run(&body, &to.label, asked, diff, &notes, screen);
     Ok(())
+}
+
+/// Lets the server admit the request without storing it. Returns a note.
+pub(super) async fn rehearse(client: &Client, key: Option<&str>, body: &NewRequest) -> Result<Option<String>, Failure> {
+    let mut item = json!(body);
+    item["idempotency_key"] = json!(key.map_or_else(|| format!("muster-{}", Uuid::now_v7()), str::to_owned));
+    let batch = json!({ "requests": [item], "dry_run": true });
+    let mut answer: ItemResults<ItemResult<Value>> = match client
+        .read(Call { method: Method::POST, body: Some(&batch), ..Call::get("/requests/batch") })
+        .await
+    {
+        Ok(answer) => answer.typed,
+        // The policy of the caller may allow only single requests.
+        Err(failure) if failure.is_denied_by_gateway() => return Ok(Some(format!("Not checked: your rights ({}).", failure.message()))),
+        Err(failure) => return Err(failure),
+    };
+    match answer.results.pop() {
+        Some(ItemResult { problem: Some(problem), http_status, .. }) => Err(Failure::of_problem(http_status, problem)),
+        Some(ItemResult { request: Some(Admitted::Proposal(_)), .. }) => Ok(Some("It would wait for an approval.".to_owned())),
+        _ => Ok(None),
+    }
 }
 
 /// Fails if a round would reject the change. Returns notes, which name the cause if the server could not try it.

@@ -7,21 +7,18 @@ mod several;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use api::admissions::{Admitted, ItemResult, ItemResults, NewRequest};
 use api::deploys::{self, ChangedValue};
 use clap::Args;
 use model::ids::IdPart;
 use model::request::exact_json;
-use reqwest::Method;
 use serde::Deserialize;
-use serde_json::{Value, json};
-use uuid::Uuid;
 
+use super::dry_run::rehearse;
 use super::past::{Parameters, file_and_key, file_and_key_for_shell, for_shell};
 use super::service::{InEnvironment, instead_of_file};
 use super::{Options, addressed, show_dry_run, wrong};
+use crate::client::Client;
 use crate::client::failure::Failure;
-use crate::client::{Call, Client};
 use crate::commands::base::confirm::agreed;
 use crate::commands::base::describe;
 use crate::commands::base::ids::id_to_change;
@@ -234,25 +231,4 @@ async fn roll_back_named(client: &Client, rollback: Rollback, screen: &Screen) -
         (false, false) => "The rollback is not done yet. Its hold stays if its pipeline fails, but ends if it is rejected.",
     });
     Ok(())
-}
-
-/// Lets the server admit the request without storing it. Returns a note.
-pub(super) async fn rehearse(client: &Client, key: Option<&str>, body: &NewRequest) -> Result<Option<String>, Failure> {
-    let mut item = json!(body);
-    item["idempotency_key"] = json!(key.map_or_else(|| format!("muster-{}", Uuid::now_v7()), str::to_owned));
-    let batch = json!({ "requests": [item], "dry_run": true });
-    let mut answer: ItemResults<ItemResult<Value>> = match client
-        .read(Call { method: Method::POST, body: Some(&batch), ..Call::get("/requests/batch") })
-        .await
-    {
-        Ok(answer) => answer.typed,
-        // The policy of the caller may allow only single requests.
-        Err(failure) if failure.is_denied_by_gateway() => return Ok(Some(format!("Not checked: your rights ({}).", failure.message()))),
-        Err(failure) => return Err(failure),
-    };
-    match answer.results.pop() {
-        Some(ItemResult { problem: Some(problem), http_status, .. }) => Err(Failure::of_problem(http_status, problem)),
-        Some(ItemResult { request: Some(Admitted::Proposal(_)), .. }) => Ok(Some("It would wait for an approval.".to_owned())),
-        _ => Ok(None),
-    }
 }

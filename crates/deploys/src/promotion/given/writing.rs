@@ -61,6 +61,10 @@ pub(super) fn plan(image: &Image<'_>, given: Given<'_>, files: &Files<'_>) -> Re
         }
     }
 
+    if planned.edits.is_empty() {
+        return Err(Obstacle::NoKey(image.shown.clone()));
+    }
+
     let edits = planned.edits.iter().filter(|file| !follows_anchor(file, &planned.edits, files)).cloned().collect();
     Ok(Planned { edits, ..planned })
 }

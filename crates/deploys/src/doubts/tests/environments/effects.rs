@@ -125,3 +125,21 @@ fn a_patch_for_another_object_hides_no_version() {
         assert!(values.iter().any(|value| value.ends_with("v1")), "{patches}: {values:?}");
     }
 }
+
+#[test]
+fn an_entry_of_images_that_matches_no_container_is_a_doubt() {
+    let has_doubt = |image: &str, more: &str| {
+        let own = format!("resources: [../base/app.yaml{more}]\nimages: [{{name: r/shop, newTag: v2}}]\n");
+        let entry = edit(KUSTOMIZATION, json!(["images", { "name": "r/shop" }, "newTag"]), "v3");
+        doubts(KUSTOMIZE, &[(BASE, &deployment("shop", image)), (KUSTOMIZATION, &own)], &[entry]).contains("matches no image")
+    };
+    let patched = |name: &str| {
+        let patch = "[{op: replace, path: /spec/template/spec/containers/0/image, value: 'o/other:p1'}]";
+        format!("]\npatches: [{{target: {{kind: Deployment, name: {name}}}, patch: \"{patch}\"}}")
+    };
+
+    assert!(has_doubt("new/shop:v1", "") && has_doubt("r/shop:v1", &patched("shop")));
+    for (image, more) in [("r/shop:v1", ""), ("r/shop", ""), ("new/shop:v1", ", job.yaml"), ("r/shop:v1", &patched("job"))] {
+        assert!(!has_doubt(image, more), "{image} {more}");
+    }
+}
