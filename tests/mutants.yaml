@@ -5841,8 +5841,8 @@
 - id: R-lost-trailers-of-first-commit
   what: "the trailers of a lost batch come from the first commit of its merge request"
   file: pipeline/src/branch/lost_commits/own_commit.rs
-  text: "&first.message, token, seal_key"
-  replacement: "&first.id, token, seal_key"
+  text: "trusted(&first.message, token, seal_key)"
+  replacement: "trusted(&first.id, token, seal_key)"
   killers: [operate::costly::restores::values::the_trailers_of_a_person_do_not_count]
 
 - id: R-lost-expiry-only-shortens
