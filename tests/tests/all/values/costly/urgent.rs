@@ -61,7 +61,7 @@ async fn a_hold_that_a_round_has_already_taken_stops_the_batch_of_another_partit
         let own = "access/prod/shop.yaml";
         let layout = format!("environments: [prod]\nservices:\n- {{name: shop, files: ['{SHOP}', 'access/{{environment}}/shop.yaml']}}\n");
         push(&journey, &[(model::paths::SERVICES_FILE, &layout), (own, "replicas: one\n")]).await;
-        order(&journey, "adopt", json!({ "partition": "default" })).await;
+        order(&journey, "adopt", json!({ "partition": "default", "only_values": true })).await;
         order(&journey, "split_partition", json!({ "partition": "prod", "from": "default", "folders": ["access/prod/"] })).await;
 
         let change = json!({ "edits": [{ "path": own, "at": ["tag"], "set": "v41", "create": true }] });
