@@ -13,6 +13,7 @@ import { sentence, state } from "muster/words.js";
 const READS_MAX = 5;
 const SHOWN_MAX = 200;
 const AGAIN_MS = 30_000;
+const TITLE = `Accesses and moved files, in ${RECENT_DAYS} days`;
 /** What Muster has found on a branch. The other records of `muster:branch` are its own reactions. @type {Record<string, string>} */
 const KINDS = { recover: "edited by hand", rename_target: "renamed", file_moved: "moved" };
 
@@ -40,11 +41,25 @@ function editRow({ action, at, reason, subject_id, target_key }) {
   return row([personLink(subject_id), " in ", targetLink(target_key)], [reason, ago(at)], label);
 }
 
-async function accessEdits() {
-  if (!seesAll()) return [empty("You may not see these edits. Only readers and operators may.")];
+async function readEdits() {
   const logs = await Promise.all([readLog({ by_actor: "muster:branch" }), readLog({ of_action: "file_moved" })]);
   const records = logs.flatMap((log) => log.records).filter(({ action }) => action in KINDS).sort((a, b) => b.at.localeCompare(a.at));
-  const isComplete = records.length <= SHOWN_MAX && logs.every((log) => log.isComplete);
+  return { records, hasAll: logs.every((log) => log.isComplete) };
+}
+
+/** For the search of Activity. The reason of a record has the beginning of its commit. @param {string} search */
+export async function editsWith(search) {
+  if (!seesAll()) return null;
+  const text = /^[0-9a-f]{9,64}$/.test(search) ? search.slice(0, 8) : search.toLowerCase();
+  const { records } = await readEdits();
+  const found = records.filter((one) => [one.subject_id, one.target_key, one.reason].join("\n").toLowerCase().includes(text));
+  return found.length > 0 && panel(TITLE, null, rows(found.slice(0, SHOWN_MAX).map(editRow)));
+}
+
+async function accessEdits() {
+  if (!seesAll()) return [empty("You may not see these edits. Only readers and operators may.")];
+  const { records, hasAll } = await readEdits();
+  const isComplete = records.length <= SHOWN_MAX && hasAll;
 
   return [
     !isComplete && element("p", { class: "notice" }, "There are too many to show. ", command("muster log"), " lists all."),
@@ -62,7 +77,7 @@ export async function handEditsView(query) {
   const view = screenOf("Edits in Git", null, element("p", { class: "lead" }, "What people have changed without Muster."),
     panel(text ? `Commits that match ${text}` : "Versions and other values", null, rows(commits.map(commitRow), none),
       nextPage("Older commits", next_cursor && { cursor: next_cursor })),
-    accesses && panel(`Accesses and moved files, in ${RECENT_DAYS} days`, null, accesses));
+    accesses && panel(TITLE, null, accesses));
   view.dataset.againMs = String(AGAIN_MS);
   return view;
 }

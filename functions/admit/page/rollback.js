@@ -4,7 +4,7 @@ import { Refusal, call, post, postRequest, read } from "muster/api.js";
 import { valueList } from "muster/changes.js";
 import { element } from "muster/elements.js";
 import { button, confirmThen, field, showDialog, textInput, watchUser } from "muster/forms.js";
-import { showProblem, succeeded, underway } from "muster/notices.js";
+import { failed, showProblem, succeeded, underway } from "muster/notices.js";
 import { approversInWords } from "muster/words.js";
 
 /** @import { HistoryEntry, Hold, PresentValue, Request } from "muster/answers.js" */
@@ -44,6 +44,22 @@ async function tried(members) {
   const doubts = (answer.doubts ?? []).map(({ message }) => `${message}.`);
   if (answer.rejection && doubts.length === 0) throw new Refusal(409, `Nothing was sent: ${answer.rejection}.`);
   return doubts;
+}
+
+/**
+ * Why a plan no longer fits. Its dialog then ends, and the view shows the present values.
+ * @param {{target_key?: string, change?: string}} plan
+ * @param {string[]} accepted doubts
+ * @param {boolean} isHold the server's sentence would speak of a rollback
+ */
+async function newObstacle(plan, accepted, isHold) {
+  try {
+    const later = (await tried(plan))?.find((doubt) => !accepted.includes(doubt));
+    return later && `Nothing was sent: ${later}`;
+  } catch (error) {
+    if (!(error instanceof Refusal)) throw error;
+    return isHold ? "Nothing is held, because the key has changed while the dialog was open. Check its present value." : error.message;
+  }
 }
 
 /** It edits the text, because a reader of JSON would turn `1.10` into `1.1`. @param {string} change */
@@ -116,8 +132,8 @@ async function confirmPlan(wanted, query, isFirstPlan = true) {
   confirmThen(`${verb}?`, [...shown, effect, field("Reason", reason, "(jobs that the hold stops show it)")], verb, async () => {
     const request = { action: "change", subject_id, target_key, hold: true, sequence_of_place: true, reason: reason.value.trim() };
     // A deploy may have merged while the dialog was open.
-    const later = doubts && (await tried({ target_key, change }))?.find((doubt) => !accepted.includes(doubt));
-    if (later) throw new Refusal(409, `Nothing was sent: ${later}`);
+    const obstacle = doubts && await newObstacle({ target_key, change }, accepted, verb === "Hold");
+    if (obstacle) return failed(obstacle);
     const answer = await postRequest(request, accepted.length > 0 ? acceptingDoubts(change) : change);
     const waits = "The change waits for its merge. Its hold stays if its pipeline fails, but ends if it is rejected.";
     return underway(answer.operation_id ? waits : "The request waits for approval.", [{ ...answer, name: "the change with your hold" }]);

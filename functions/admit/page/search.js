@@ -6,6 +6,7 @@ import { commitRow, findCommits, recentSince } from "muster/commits.js";
 import { readValues, valueTables } from "muster/deploys.js";
 import { element, link, panel, rows, screenOf } from "muster/elements.js";
 import { field, searchForm, textInput } from "muster/forms.js";
+import { editsWith } from "muster/hand_edits.js";
 import { me, seesAll } from "muster/header.js";
 import { atOneTime } from "muster/one_time.js";
 import { inboxRow } from "muster/proposals.js";
@@ -79,23 +80,24 @@ async function withCommit(search) {
 /** @param {Record<string, string>} query of `GET /values/commits` */
 async function byHand(query) {
   const { commits, next_cursor } = await findCommits(query);
-  const more = next_cursor && (query.text
-    ? link(withQuery("#/edits", { text: query.text, cursor: next_cursor }), "Search older commits")
-    : link("#/edits", "All commits by hand"));
-  return (commits.length > 0 || more) && panel("Commits by hand", more, rows(commits.map(commitRow), "None among the newest ones."));
+  const more = query.text
+    ? next_cursor && link(withQuery("#/edits", { text: query.text, cursor: next_cursor }), "Search older commits")
+    : link("#/edits", "All, also of accesses");
+  return (commits.length > 0 || next_cursor) && panel("Commits by hand", more,
+    rows(commits.map(commitRow), "None among the newest ones."));
 }
 
 /** A section for each other kind of thing that has the text. @param {string} search */
 async function otherFinds(search) {
-  const [ids, commit, commits, persons, values, { proposals, next_cursor }] = await Promise.all([
-    withId(search), withCommit(search), byHand({ text: search, limit: FOUND_COMMITS_MAX }), findPersons(search),
+  const [ids, commit, commits, edits, persons, values, { proposals, next_cursor }] = await Promise.all([
+    withId(search), withCommit(search), byHand({ text: search, limit: FOUND_COMMITS_MAX }), editsWith(search), findPersons(search),
     readValues([{ search, limit: VALUES_MAX }, { value: search, limit: VALUES_MAX }], 1).catch(nullIfRefused),
     read("proposals", { status: "OPEN", limit: "100" }),
   ]);
   const open = proposals.filter((one) =>
     [one.subject_id, one.target_key, one.requester, ...one.changes].join("\n").toLowerCase().includes(search.toLowerCase()));
   const sections = [
-    ids, commit.merged, commits,
+    ids, commit.merged, commits, edits,
     persons.length > 0 && panel("Persons", persons.length > PERSONS_MAX && link(withQuery("#/targets", { search }), "More persons"),
       element("div", { class: "choices" }, persons.slice(0, PERSONS_MAX).map(personLink))),
     values && values.found.length > 0 && panel("Values now", values.more && link("#/deploys", "All values"), valueTables(values)),

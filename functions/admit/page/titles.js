@@ -7,7 +7,8 @@ import { escaped, HIDDEN, link } from "muster/elements.js";
 
 /**
  * What a request, a proposal or a member of a batch asks for.
- * @typedef {Pick<Request, "action" | "subject_id" | "target_key" | "summary" | "values" | "is_rollback"> & {partition?: string}} Intent
+ * @typedef {Pick<Request, "action" | "subject_id" | "target_key" | "summary" | "values" | "is_rollback">
+ *   & {partition?: string, requested_by?: string}} Intent
  */
 
 /** A commit's id or a digest. The request's own view has all digits. */
@@ -80,8 +81,9 @@ export function pathsOf({ values }) {
 export function titleOf(one, isPersonKnown = false) {
   if (one.action === "change") return withRepository(changeTitle(one), one);
   const whom = isPersonKnown ? "" : ` for ${one.subject_id}`;
-  const title = `${one.action === "grant" ? "Access" : "End of access"} to ${one.target_key}${whom}`;
-  return withRepository(title, one);
+  // That grant brings back the earlier role.
+  const ofGrant = one.requested_by === "muster:expiry" ? "End of the temporary role in" : "Access to";
+  return withRepository(`${one.action === "grant" ? ofGrant : "End of access to"} ${one.target_key}${whom}`, one);
 }
 
 /** @param {Intent & {operation_id: string}} request */

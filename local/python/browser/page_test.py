@@ -273,6 +273,9 @@ def reads_the_edits_in_git(page: Page) -> None:
     edits = page.get_by_role("region", name="Accesses and moved files").get_by_role("listitem")
     expect(edits).to_have_text([re.compile("^carl in coreremoved by hand"), re.compile("has moved to.*moved$")])
     look(page, "edits in Git")
+    page.evaluate("location.hash = '#/find?search=Finn'")
+    expect(page.get_by_role("heading", level=1)).to_have_text("Activity")
+    expect(edits).to_have_text([re.compile("^carl in coreremoved by hand")])
 
 
 def sees_the_remove_button_on_a_small_screen(page: Page) -> None:

@@ -128,6 +128,8 @@ class AccessStory(Story):
         read_until(page, notice(page).filter(has_text="Merged: the end of admin in lab."))
         read_again(page)
         expect(page.locator("main li")).to_have_text([re.compile("^labwriter · no end")])
+        notice(page).get_by_role("link").click()
+        expect(page.get_by_role("heading", level=1)).to_contain_text("End of the temporary role in lab")
 
     def a_role_for_another_person_can_return_too(self) -> None:
         """Dee may read the access of Eve, and Ann may not."""

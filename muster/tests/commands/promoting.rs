@@ -360,7 +360,8 @@ async fn a_version_that_is_not_applied_or_was_rolled_back_needs_an_option() {
     let production = path("prod/cart");
     shop.expect("olga", &format!("rollback {production} imageTag --yes --wait"), 0, "v2 → v1").await;
     shop.promote("olga", "cart --yes", 1, "v2 was rolled back in prod").await;
-    shop.promote("olga", "cart --yes --rolled-back", 8, "is held by olga@x.org").await;
+    let held = shop.promote("olga", "cart --yes --rolled-back", 8, "is held by olga@x.org").await;
+    assert!(held.err.contains("Note: Muster refuses this service until its hold ends"), "{held:?}");
     shop.expect("olga", &format!("release {production}"), 0, "").await;
     shop.promote("olga", "cart --yes --rolled-back --wait", 0, "Promoted 1 service").await;
     assert_eq!(shop.text("prod/cart"), "imageTag: v2");

@@ -72,6 +72,7 @@ impl Doubts<'_> {
         }
 
         self.refuse_past_hold(plan);
+        self.note_hold(plan);
         Ok(())
     }
 
@@ -112,6 +113,15 @@ impl Doubts<'_> {
         if let (State::Ready, Some(hold)) = (plan.state, hold) {
             plan.reason = Some(format!("{} gets a held value: {}", self.direction.to, hold.hold_in_words()));
             plan.state = State::Refused;
+        }
+    }
+
+    /// The service keeps its request, because the refusal of the admission has its own exit code.
+    fn note_hold(&self, plan: &mut Plan) {
+        let is_in_the_way = |hold: &Mark| plan.values.iter().any(|copied| copied.changes_version() && sets(hold, &copied.pair.to));
+        let hold = self.holds.iter().find(|hold| is_in_the_way(hold));
+        if let (State::Ready, Some(hold)) = (plan.state, hold) {
+            plan.notes.insert(format!("Muster refuses this service until its hold ends: {}.", hold.hold_in_words()));
         }
     }
 
