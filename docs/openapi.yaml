@@ -2217,7 +2217,7 @@ components:
           description: Of the services that the caller may decide now. A decision names it.
           $ref: "#/components/schemas/TextOrNull"
         others_underway: { type: integer, description: So many services are underway that the caller may not see. }
-        is_partly_decided: { type: boolean, description: "The time of the call was too short. Send the decision again, with the new `hash`. Omitted if false." }
+        is_partly_decided: { type: boolean, description: "The time of the call was too short, and `services` has only those that it has reached. Send the decision again, with the new `hash`. That hash covers only services that the first one has covered. Omitted if false." }
         services:
           type: array
           items: { $ref: "#/components/schemas/ServiceOfPromotion" }

@@ -66,10 +66,7 @@ function decisionForm({ promotion_id, hash, services }) {
       const send = (named) => post(`promotions/${promotion_id}/decisions`, { verdict, hash: named, comment: comment.value.trim() });
       const shown = new Set(own.map((one) => one.proposal_id));
       let after = await send(hash);
-      // The new hash must not cover a service that the person has not seen.
-      while (after.is_partly_decided && after.hash && after.services.every((one) => !one.may_decide || shown.has(one.proposal_id))) {
-        after = await send(after.hash);
-      }
+      while (after.is_partly_decided) after = await send(after.hash);
       const decided = after.services.filter((one) => shown.has(one.proposal_id));
       const left = decided.filter((one) => one.may_decide || one.status === "REFUSED");
       if (left.length > 0) return failed(`Your decision does not count for ${left.map((one) => one.service).join(", ")}.`);

@@ -88,10 +88,8 @@ async fn decide_promotion(
         let decided: Answer<SentPromotion> =
             client.read(Call { method: Method::POST, body: Some(&body), ..Call::get(path.clone()) }).await?;
 
-        // The new hash must not cover a service that the person has not seen.
-        let are_shown = decided.services.iter().all(|service| !service.may_decide || shown.contains(&service.proposal_id));
         match decided.hash.clone() {
-            Some(of_rest) if decided.is_partly_decided && are_shown => hash = of_rest,
+            Some(of_rest) if decided.is_partly_decided => hash = of_rest,
             _ => break decided,
         }
     };

@@ -32,6 +32,7 @@ use crate::routes::values::asked::asked_values;
 use crate::web::answer::{self, Answered};
 use crate::web::problems;
 use crate::web::query::Query;
+pub(crate) use shown::may_decide;
 use shown::shown;
 
 pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {

@@ -12,7 +12,8 @@ use model::ids::{OperationId, PartitionKey, ProposalId, TargetKey};
 use model::request::canonical;
 use model::state::{OperationStatus, OwnerVerdict, ProposalStatus};
 use serde_json::json;
-use shared::read::admit::{proposal_view, requests as stored_requests};
+use shared::read::admit::proposal_view::{self, ProposalView};
+use shared::read::admit::requests as stored_requests;
 use shared::read::marks;
 use shared::read::values::promotions::{self, StoredPart};
 use shared::read::values::{self, Followed, LISTED_MAX};
@@ -25,18 +26,41 @@ use crate::routes::access::proposals;
 use crate::routes::follow::requests;
 use crate::web::problems;
 
+/// The hash of each proposal, by its id.
+pub(super) type Hashes = BTreeMap<String, String>;
+
 pub(super) struct Seen {
     pub answer: SentPromotion,
-    /// The proposals that the caller may decide now, with their hashes.
-    pub to_decide: BTreeMap<String, String>,
+    /// The proposals that the caller may decide now.
+    pub to_decide: Hashes,
 }
 
-/// A promotion of which the caller sees no service is answered as not found.
-pub(super) async fn seen(state: &AdmitState, sight: &Sight<'_>, id: &str) -> Result<Seen, Problem> {
+/// What a decision must name. `None`: there is nothing to decide.
+pub(super) fn hash_of(to_decide: &Hashes) -> Option<String> {
+    (!to_decide.is_empty()).then(|| hex::encode(canonical::hash(&json!(to_decide))))
+}
+
+pub(super) async fn parts_of(state: &AdmitState, id: &str) -> Result<Vec<StoredPart>, Problem> {
+    promotions::of_promotion(&state.store, &id.to_lowercase()).await.map_err(problems::store)
+}
+
+/// The proposals that the caller may decide now. This reads no values, so it is much faster than [`seen`].
+pub(super) async fn undecided(state: &AdmitState, sight: &Sight<'_>, parts: &[StoredPart]) -> Result<Hashes, Problem> {
+    Ok(hashes_to_decide(sight, &seen_proposals(&state.store, sight, parts).await.map_err(problems::store)?))
+}
+
+fn hashes_to_decide(sight: &Sight<'_>, views: &[ProposalView]) -> Hashes {
+    let own = views.iter().filter(|view| proposals::may_decide(sight, view));
+    own.map(|view| (view.row.proposal_id.to_string(), view.row.hash.clone())).collect()
+}
+
+/// A promotion of which the caller sees none of these parts is answered as not found.
+pub(super) async fn seen(state: &AdmitState, sight: &Sight<'_>, id: &str, parts: &[StoredPart]) -> Result<Seen, Problem> {
     let missing = || problems::not_found(&format!("promotion {:?}", id.chars().take(80).collect::<String>()));
-    let parts = promotions::of_promotion(&state.store, &id.to_lowercase()).await.map_err(problems::store)?;
-    let requests = seen_requests(&state.store, sight, &parts).await.map_err(problems::store)?;
-    let mut proposals = seen_proposals(state, sight, &parts).await?;
+    let requests = seen_requests(&state.store, sight, parts).await.map_err(problems::store)?;
+    let views = seen_proposals(&state.store, sight, parts).await.map_err(problems::store)?;
+    let to_decide = hashes_to_decide(sight, &views);
+    let mut proposals = if views.is_empty() { Vec::new() } else { proposals::with_values(state, sight, views).await? };
 
     // A request stands for its proposal, and a value that was sent again for the replaced request.
     let shown: BTreeSet<&String> = requests.iter().map(|request| &request.operation_id).collect();
@@ -66,8 +90,6 @@ pub(super) async fn seen(state: &AdmitState, sight: &Sight<'_>, id: &str) -> Res
     }
     services.sort_by(|a, b| (&a.service, a.id()).cmp(&(&b.service, b.id())));
 
-    let to_decide: BTreeMap<String, String> =
-        proposals.iter().filter(|one| one.may_decide).map(|one| (one.proposal_id.clone(), one.hash.clone())).collect();
     let shown: BTreeSet<&str> = services.iter().map(SentService::id).collect();
     let is_hidden = |stored: &&StoredPart| stored.promotion_id == first.id && !shown.contains(stored.id.as_str());
     let answer = SentPromotion {
@@ -77,7 +99,7 @@ pub(super) async fn seen(state: &AdmitState, sight: &Sight<'_>, id: &str) -> Res
         to: first.to.clone(),
         requester: requester.clone(),
         created_at: created_at.unwrap_or_default(),
-        hash: (!to_decide.is_empty()).then(|| hex::encode(canonical::hash(&json!(to_decide)))),
+        hash: hash_of(&to_decide),
         is_partly_decided: false,
         services,
     };
@@ -107,14 +129,14 @@ fn is_in_readable_history(sight: &Sight<'_>, request: &RequestAnswer) -> bool {
     has_merged_values && request.values.iter().all(|value| sight.reads_values(&partition, &target, &value.path))
 }
 
-async fn seen_proposals(state: &AdmitState, sight: &Sight<'_>, parts: &[StoredPart]) -> Result<Vec<ProposalAnswer>, Problem> {
+async fn seen_proposals(store: &Store, sight: &Sight<'_>, parts: &[StoredPart]) -> Result<Vec<ProposalView>, StoreError> {
     let ids: Vec<ProposalId> = parts.iter().filter(|stored| stored.status.is_none()).map(|stored| ProposalId::from(&stored.id)).collect();
     if ids.is_empty() {
         return Ok(Vec::new());
     }
-    let mut views = proposal_view::read(&state.store, &Vec::from_iter(&ids)).await.map_err(problems::store)?;
+    let mut views = proposal_view::read(store, &Vec::from_iter(&ids)).await?;
     views.retain(|view| sight.sees(&view.row.about()));
-    proposals::with_values(state, sight, views).await
+    Ok(views)
 }
 
 /// By the id of each request: the requests that hold one of its keys.

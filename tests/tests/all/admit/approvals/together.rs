@@ -102,6 +102,7 @@ mod costly {
             promotion = api.call(&person(BOB), "POST", &format!("{path}/decisions"), Some(&decision)).await.body;
             assert_eq!(world.count("merge_batch_request").await, waiting);
             assert_eq!(promotion["is_partly_decided"].as_bool(), is_partly_decided);
+            assert_eq!(promotion["services"].as_array().map(Vec::len), usize::try_from(waiting).ok());
         }
         world.assert_invariants().await;
     }

@@ -19,13 +19,16 @@ use shared::read::admit::proposal_view::{DecisionView, ProposalView};
 use crate::caller::redact;
 use crate::caller::sight::{Act, Sight};
 
-pub(super) fn shown(
-    sight: &Sight<'_>,
-    ProposalView { mut row, mut content, clearance, decisions }: ProposalView,
-    values: Vec<ChangedValue>,
-    patterns: &Patterns,
-) -> ProposalAnswer {
-    let caller = sight.identity;
+pub(crate) fn may_decide(sight: &Sight<'_>, ProposalView { row, decisions, .. }: &ProposalView) -> bool {
+    row.status == ProposalStatus::Open
+        && !row.is_late
+        && sight.may(Act::DecideProposal, &row.about())
+        && !decisions.iter().any(|decision| sight.identity.is(&decision.person))
+}
+
+pub(super) fn shown(sight: &Sight<'_>, proposal: ProposalView, values: Vec<ChangedValue>, patterns: &Patterns) -> ProposalAnswer {
+    let may_decide = may_decide(sight, &proposal);
+    let ProposalView { mut row, mut content, clearance, decisions } = proposal;
     let is_open = row.status == ProposalStatus::Open;
     let rule = sight.rule_set(&row.partition).and_then(|set| set.rules.named(&row.rule));
     let requester = row.requester.as_ref().unwrap_or(&row.requested_by);
@@ -42,10 +45,6 @@ pub(super) fn shown(
             named.map(|name| sight.persons.main_name(name.as_str())).chain(members.map(|one| one.main_name.clone())).collect()
         }
     };
-    let may_decide = is_open
-        && !row.is_late
-        && sight.may(Act::DecideProposal, &row.about())
-        && !decisions.iter().any(|decision| caller.is(&decision.person));
     let count = |decision: DecisionView| Decision {
         counts: match decision.verdict {
             OwnerVerdict::Deny => true,
