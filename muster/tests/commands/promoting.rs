@@ -49,13 +49,17 @@ fn path(service: &str) -> String {
 
 impl Shop {
     async fn new(files: &[(&str, &str)]) -> Self {
+        Self::with_settings(files, &[]).await
+    }
+
+    async fn with_settings(files: &[(&str, &str)], settings: &[(&str, &str)]) -> Self {
         let (journey, issuer) = tokio::join!(Journey::new(), Issuer::start());
         journey.world.sql(r#"UPDATE merge_partition SET allowed_prefixes = '["access/", "apps/", "envs/"]'"#, ()).await;
         journey.forge.push_as("dora", "main", &[(FILE, Some(RULES))], "Add the rules").await.expect("a push");
         journey.world.set_rules(RULES).await;
         let sign_in = [("JWT_ISSUER", issuer.url.as_str()), ("JWT_AUDIENCE", "muster"), ("PERSON_CLAIM", "email")];
         let operators = [("OPERATOR_CLAIM", "sub"), ("OPERATOR_VALUE", "olga")];
-        let server = Server::start(&journey, &[&sign_in[..], &operators[..]].concat()).await;
+        let server = Server::start(&journey, &[&sign_in[..], &operators[..], settings].concat()).await;
 
         let shop = Self { journey, issuer, server };
         for (service, text) in files {

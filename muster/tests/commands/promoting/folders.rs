@@ -9,6 +9,10 @@ use super::Shop;
 impl Shop {
     /// `ENV` in a path gives staging the version 2.0.0, and prod 1.0.0, for `VERSION`.
     pub(super) async fn with_entries(entries: &str, files: &[(&str, &str)]) -> Self {
+        Self::new(&[]).await.after_entries(entries, files).await
+    }
+
+    pub(super) async fn after_entries(self, entries: &str, files: &[(&str, &str)]) -> Self {
         let mut all = vec![(SERVICES_FILE.to_owned(), format!("environments: [staging, prod]\nservices:\n{entries}\n"))];
         for (path, text) in files {
             for (name, version) in [("staging", "2.0.0"), ("prod", "1.0.0")].into_iter().take(if path.contains("ENV") { 2 } else { 1 }) {
@@ -16,10 +20,9 @@ impl Shop {
             }
         }
 
-        let shop = Self::new(&[]).await;
-        shop.commit(&Vec::from_iter(all.iter().map(|(path, text)| (path.as_str(), text.as_str())))).await;
-        shop.expect("olga", "adopt -m layout", 0, "").await;
-        shop
+        self.commit(&Vec::from_iter(all.iter().map(|(path, text)| (path.as_str(), text.as_str())))).await;
+        self.expect("olga", "adopt -m layout", 0, "").await;
+        self
     }
 }
 

@@ -72,7 +72,9 @@ async fn with_services(count: usize) -> Shop {
     let paths = (0..count).flat_map(|number| ["base", "ENV"].map(|folder| format!("envs/{folder}/app-{number}/values.yaml")));
     let paths = Vec::from_iter(paths);
     let files = Vec::from_iter(paths.iter().map(|path| (path.as_str(), "image:\n  tag: VERSION\n")));
-    Shop::with_entries("- files: ['envs/base/{service}/values.yaml', 'envs/{environment}/{service}/values.yaml']", &files).await
+    // The intervals of a real server. Each sweep reads all open proposals, so one each second would count their number twice.
+    let shop = Shop::with_settings(&[], &[("SWEEP_EVERY_S", "60"), ("ROUND_EVERY_S", "60")]).await;
+    shop.after_entries("- files: ['envs/base/{service}/values.yaml', 'envs/{environment}/{service}/values.yaml']", &files).await
 }
 
 #[tokio::test]
