@@ -5853,11 +5853,11 @@
   killers: [operate::costly::restores::accesses::a_trailer_extends_no_access_and_returns_no_role_that_a_person_has_taken]
 
 - id: S-seal-key
-  what: "a seal counts only with the key of this installation"
+  what: "a seal fits the key of this installation"
   statement: installation.read_seal_key
   text: "id = 1"
   replacement: "FALSE"
-  killers: [operate::costly::restores::accesses::doctor_and_resume_name_a_grant_whose_seal_is_wrong]
+  killers: [operate::costly::restores::accesses::lost_grants_expire_and_the_past_has_them_from_their_commits]
 
 - id: S-lost-revoke-is-no-absence
   what: "an entry must not return after a lost revoke"
