@@ -122,7 +122,7 @@ pub async fn accesses(client: &Client, wanted: Accesses, screen: &Screen) -> Res
 /// A program reads only the list, so each entry has the gaps. An empty list would say that nobody had access.
 fn add_gaps(all: &mut AccessPage<Value>) -> Result<(), Failure> {
     if all.accesses.is_empty() && (all.is_unknown_target || !all.gaps.is_empty()) {
-        let detail = "Muster cannot tell whether somebody had access then";
+        let detail = "Muster cannot tell who had access then";
         let problem = json!({
             "type": "about:blank", "title": "NotFound", "detail": detail, "gaps": all.gaps, "is_unknown_target": all.is_unknown_target,
         });

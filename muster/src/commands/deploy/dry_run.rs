@@ -25,7 +25,7 @@ use uuid::Uuid;
 use super::location::Location;
 use super::{Options, addressed, diff, forms, show_dry_run, wrong};
 use crate::client::failure::{Failure, Kind};
-use crate::client::{Answer, Call, Client, Connection};
+use crate::client::{Answer, BATCH_PATH, Call, Client, Connection};
 use crate::commands::base::options;
 use crate::commands::base::repository::Files;
 use crate::screen::Screen;
@@ -79,7 +79,7 @@ pub(super) async fn rehearse(client: &Client, key: Option<&str>, body: &NewReque
     item["idempotency_key"] = json!(key.map_or_else(|| format!("muster-{}", Uuid::now_v7()), str::to_owned));
     let batch = json!({ "requests": [item], "dry_run": true });
     let mut answer: ItemResults<ItemResult<Value>> = match client
-        .read(Call { method: Method::POST, body: Some(&batch), ..Call::get("/requests/batch") })
+        .read(Call { method: Method::POST, body: Some(&batch), ..Call::get(BATCH_PATH) })
         .await
     {
         Ok(answer) => answer.typed,
