@@ -20,7 +20,7 @@ use shared::transactions::operate::pause::{Pause, Rounds};
 
 use super::{Moved, partitions_of};
 use crate::forge::trailer::token_of;
-use crate::forge::{Commit, ForgeError, ProjectRef};
+use crate::forge::{Commit, ProjectRef};
 use crate::relay::{EffectError, Relay};
 
 /// Code of a batch that was claimed before the pause.
@@ -80,19 +80,25 @@ pub(super) async fn without_trailer(
     mut commits: Vec<&Commit>,
     read_at: Moment,
 ) -> Result<LostTokens, EffectError> {
-    let mut lost = LostTokens::new();
     commits.retain(|commit| token_of(&commit.message).is_none());
-    let Some(oldest) = commits.iter().map(|commit| commit.committed_at.unwrap_or(Moment::EPOCH)).min() else { return Ok(lost) };
-    let since = oldest.max(read_at).plus_us(-CLOCK_MARGIN_US).max(Moment::EPOCH);
-
-    let listed = match relay.forge.merged_since(project, since).await {
-        // The forge has no merge requests for this project.
-        Err(ForgeError::NotFound { .. } | ForgeError::Refused { .. }) => Vec::new(),
-        listed => listed?,
+    let Some(oldest) = commits.iter().map(|commit| commit.committed_at.unwrap_or(Moment::EPOCH)).min() else {
+        return Ok(LostTokens::new());
     };
-    for merged in listed {
+
+    merged_after(relay, project, oldest.max(read_at), |merge| commits.iter().any(|commit| commit.id == merge)).await
+}
+
+/// The lost batches in the forge's list of merge requests, among the merges that `counts` accepts. They can be older than `time`.
+pub(super) async fn merged_after(
+    relay: &Relay,
+    project: &ProjectRef,
+    time: Moment,
+    counts: impl Fn(&str) -> bool,
+) -> Result<LostTokens, EffectError> {
+    let mut lost = LostTokens::new();
+    for merged in relay.forge.merged_since(project, time.plus_us(-CLOCK_MARGIN_US).max(Moment::EPOCH)).await? {
         if let Some((_, token)) = parse_branch(&merged.name)
-            && commits.iter().any(|commit| commit.id == merged.commit)
+            && counts(&merged.commit)
             && token_suffix(&relay.store).await?.ends(token)
             && batch::find_by_token(&relay.store, token).await?.is_none()
         {

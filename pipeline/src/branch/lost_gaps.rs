@@ -2,7 +2,6 @@
 
 use model::ids::OperationId;
 use model::moment::Moment;
-use model::state::{Action, OperationStatus};
 use shared::StoreError;
 use shared::read::access::comparisons;
 use shared::read::access::recorded::{self, Recorded};
@@ -60,9 +59,8 @@ pub async fn set_postponed_expiries(relay: &Relay, partition: &Partition, comman
         let Ok(until) = Moment::parse(expires_at) else { continue };
         let Some(access) = recorded::of_names(store, &[(subject_id.clone(), target_key.clone())]).await?.pop() else { continue };
         let row = &access.row;
-        let is_ending = row.last_action == Action::Revoke && matches!(row.last_status, OperationStatus::Waiting | OperationStatus::InBatch);
-        let ends_in_time = row.in_force && row.expires_at.is_some_and(|end| end <= until);
-        if row.partition_key != partition.key || is_ending || ends_in_time {
+        let ends_in_time = row.in_force && row.expires_at.is_some_and(|end| end <= until.max(row.now));
+        if row.partition_key != partition.key || ends_in_time {
             continue;
         }
 

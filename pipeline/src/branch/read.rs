@@ -12,6 +12,7 @@ use shared::transactions::command::{Change, Command, Concerns};
 use shared::transactions::operate::record_command::RecordCommand;
 use shared::transactions::sweep::advance_branch::AdvanceBranch;
 use shared::transactions::sweep::note_branch::BranchNote;
+use shared::transactions::values::record_lost;
 
 use super::left::Found;
 use super::lost_batches::LostTokens;
@@ -25,8 +26,6 @@ use crate::relay::{EffectError, Relay};
 const ATTEMPTS: usize = 3;
 /// After so many failed reads, the position moves without the list of commits, and the search for lost merges becomes a row.
 const FAILURES_MAX: u32 = 2;
-/// Without the list of merges, a lost squash would go unnoticed. So reads wait this long for it.
-const MERGES_WAIT_US: i64 = 600_000_000;
 /// A transaction stores its time before it commits, so a batch can become visible this much later.
 const COMMIT_DELAY_US: i64 = 10_000_000;
 
@@ -166,9 +165,9 @@ impl<'r> Reading<'r> {
         }
         Box::pin(values::first::drop_renamed(&relay.store, project, from, &self.recent)).await?;
 
-        let has_new_merge = self.recent.iter().any(|batch| batch.merge_sha.is_some() && batch.ended_at >= Some(position.read_at));
+        let has_ended_batch = self.recent.iter().any(|batch| batch.ended_at >= Some(position.read_at));
         let has_failed = position.failures > 0 || position.failing_since.is_some();
-        let is_at_rest = from == Some(head) && !has_failed && !has_new_merge;
+        let is_at_rest = from == Some(head) && !has_failed && !has_ended_batch;
         if is_at_rest && occasion == Occasion::Other {
             return Ok(true);
         }
@@ -199,7 +198,7 @@ impl<'r> Reading<'r> {
 
     async fn list_commits(&mut self, moved: &mut Moved<'_>, start: &str) -> Result<(), EffectError> {
         let list = match CommitList::read(self.relay, self.project, start, moved.head).await {
-            Err(error) if self.may_go_past(&error) => {
+            Err(error) if self.may_go_past(&error) && !self.may_hide_lost_batches(moved).await? => {
                 self.omitted.push(format!("the list of commits ({error})"));
                 CommitList { start: start.to_owned(), head: moved.head.to_owned(), commits: Vec::new() }
             }
@@ -214,17 +213,25 @@ impl<'r> Reading<'r> {
         Ok(own::identify(&self.relay.store, moved, &self.recent).await?)
     }
 
-    async fn search_squashes(&mut self, moved: &Moved<'_>) -> Result<LostTokens, EffectError> {
-        let unknown = moved.commits.iter().filter(|commit| moved.batch_of(&commit.id).is_none()).collect();
-        let read_at = if moved.from.is_some() { self.position.read_at } else { Moment::EPOCH };
-        let has_waited = self.position.failing_since.is_some_and(|since| since.plus_us(MERGES_WAIT_US) < self.position.now);
-        match lost_batches::without_trailer(self.relay, self.project, unknown, read_at).await {
-            Err(EffectError::Forge(error)) if self.may_go_past(&error) && (has_waited || !moved.is_complete) => {
-                self.omitted.push(format!("the list of merges ({error})"));
-                Ok(LostTokens::new())
+    /// Their holds and expiries can be recorded only with the list of commits.
+    async fn may_hide_lost_batches(&self, moved: &Moved<'_>) -> Result<bool, EffectError> {
+        for merge in lost_batches::merged_after(self.relay, self.project, self.new_since(moved), |_| true).await?.into_keys() {
+            if !record_lost::command(&merge).is_recorded(&self.relay.store).await? {
+                return Ok(true);
             }
-            lost => lost,
         }
+        Ok(false)
+    }
+
+    /// The position never moves without this search, because a lost squash would then go unnoticed.
+    async fn search_squashes(&self, moved: &Moved<'_>) -> Result<LostTokens, EffectError> {
+        let unknown = moved.commits.iter().filter(|commit| moved.batch_of(&commit.id).is_none()).collect();
+        lost_batches::without_trailer(self.relay, self.project, unknown, self.new_since(moved)).await
+    }
+
+    /// The new commits came after this time.
+    fn new_since(&self, moved: &Moved<'_>) -> Moment {
+        if moved.from.is_some() { self.position.read_at } else { Moment::EPOCH }
     }
 
     /// Returns `false` if a row must do that later.

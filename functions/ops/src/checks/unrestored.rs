@@ -85,7 +85,7 @@ fn gaps_in_words(commit: &str, gaps: &Gaps) -> Vec<String> {
     for expiry in &gaps.expiries {
         let UnappliedExpiry { subject_id, target_key, expires_at } = expiry;
         let rest = if gaps.is_postponed(expiry) {
-            ". `muster resume` sets this expiry or keeps an earlier one, and no earlier role returns then. If a revoke is open, that revoke must land instead"
+            ". `muster resume` sets this expiry or keeps an earlier one, and no earlier role returns then"
         } else {
             ", and Muster has not recorded this expiry. Grant it again with --until, or revoke it"
         };

@@ -150,7 +150,7 @@ async fn record_lost_commits(relay: &Relay, partition: &Partition, command: &Com
         let row = &access.row;
         return Err(Halt::refused(format!(
             "Muster must first set the lost expiry of {} on {}, and another request for this access has not ended. \
-             Run `muster withdraw {}`, and resume again when that request has ended",
+             Run `muster withdraw {}`, and resume again when that request has ended. If it is still wanted, send it again afterwards",
             row.subject_id, row.target_key, row.last_request
         )));
     }

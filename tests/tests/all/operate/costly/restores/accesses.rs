@@ -3,12 +3,14 @@
 use std::time::Duration;
 
 use local::gitlab::{PipelinePlan, SquashOption};
+use model::ids::Principal;
 use model::moment::Moment;
 use model::request::Request;
 use model::state::HandChange;
 use shared::read::access::access_list::{AccessFilter, When, accesses};
 use shared::read::access::recorded;
 use shared::read::view::Page;
+use shared::transactions::admit::withdraw::{WaitingEnd, Withdraw};
 
 use super::*;
 use crate::places::{CORE, grant_with, teams, with_places};
@@ -52,6 +54,53 @@ async fn listed_at(journey: &Journey, at: Moment) -> Vec<String> {
 
 async fn now(journey: &Journey) -> Moment {
     journey.world.scalar("SELECT CURRENT_TIMESTAMP(6)", ()).await
+}
+
+/// The forge refuses these calls for a long time. The position must stay until it answers them.
+async fn restore_behind_fault(journey: Journey, copy: World, calls: &str) -> Journey {
+    let journey = with_database(journey, copy).0;
+    let position = async || journey.world.scalar::<String>("SELECT head_sha FROM branch_position", ()).await;
+    let before = position().await;
+    journey.forge.inject(local::gitlab::Fault::broken("GET", calls).times(1_000));
+    for _ in 0..4 {
+        assert!(journey.sweep().await["problems"].to_string().contains("could not be read"));
+        journey.world.sql("UPDATE branch_position SET failing_since = failing_since - INTERVAL 1 HOUR", ()).await;
+    }
+    assert_eq!(position().await, before);
+
+    journey.forge.clear_faults();
+    journey.sweep().await;
+    assert_eq!(pauses(&journey).await, 1);
+    journey
+}
+
+#[tokio::test]
+async fn the_reader_waits_for_a_list_of_commits_that_has_lost_batches() {
+    let journey = team().await;
+    let start = crate::sweep::branches::follow(&journey).await;
+    let copy = backup(&journey.world).await;
+    land(&journey, admin_for_a_time("omar")).await;
+
+    let journey = restore_behind_fault(journey, copy, &format!("ref_name={start}..")).await;
+    assert_eq!((resume(&journey).await, expiry_of(&journey, "omar").await), (Vec::new(), Moment::parse(END).ok()));
+}
+
+#[tokio::test]
+async fn a_withdrawn_revoke_does_not_take_a_lost_expiry_with_it() {
+    let journey = team().await;
+    let copy = backup(&journey.world).await;
+    land(&journey, admin_for_a_time("omar")).await;
+    let open = copy.admitted(revoke("omar", "core")).await;
+
+    let journey = restore(journey, copy).await;
+    let refused = order(&journey, "resume", json!({ "partition": "default" })).await;
+    assert!(refused["outcome"] == "refused" && refused.to_string().contains(&format!("muster withdraw {open}")), "{refused}");
+
+    let withdraw = Withdraw { operation: open, actor: Principal::muster(), ending: WaitingEnd::Withdrawn };
+    let _ = journey.world.run(&withdraw).await;
+    resume(&journey).await;
+    assert_eq!(expiry_of(&journey, "omar").await, Moment::parse(END).ok());
+    journey.world.assert_invariants().await;
 }
 
 #[tokio::test]
@@ -130,7 +179,7 @@ async fn a_squash_without_trailers_alone_pauses_and_keeps_its_expiry() {
     journey.sweep().await;
     assert_eq!(pauses(&journey).await, 0, "this database knows the batch");
 
-    let journey = restore(journey, copy).await;
+    let journey = restore_behind_fault(journey, copy, "state=merged").await;
     assert_eq!(lost(&journey).await.len(), 1);
     assert_eq!((resume(&journey).await, expiry_of(&journey, "omar").await), (Vec::new(), Moment::parse(END).ok()));
 }

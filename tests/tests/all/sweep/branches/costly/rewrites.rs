@@ -49,7 +49,7 @@ async fn a_force_push_during_an_outage_is_found_after_it() {
     force_push(&journey, &before);
     push(&journey, &[("notes.txt", "later")]).await;
     let head = git(&journey, &["rev-parse", "main"]);
-    journey.forge.inject(local::gitlab::Fault::bad_gateway("GET", "/merge_requests").times(u32::MAX));
+    journey.forge.inject(local::gitlab::Fault::bad_gateway("GET", "/merge_requests/").times(u32::MAX));
     for _ in 0..3 {
         pipeline::branch::follow_all(&journey.runner(|_| {})).await;
     }
