@@ -63,6 +63,10 @@ def version_arrives(record: Record, deploy: Deploy) -> Iterator[Fault]:
         if isinstance(deploy, Promotion):
             # A change that waited can reach both environments.
             wanted.append(record.now[Cell(deploy.source, image)])
+            shared = chain & set(service.chain(deploy.source))
+            landed = [step for step in record.turn if isinstance(step, Set) and step.has_landed and step.paths <= shared]
+            if deploy.planned_on[cell] == wanted[0]:
+                wanted += [step.versions[image] for step in landed if image in step.versions]
             # With the same tag, a digest of only the destination pins that version more exactly.
             before = deploy.planned_on[cell]
             if before.tag and wanted[0] == Version(before.tag, ""):

@@ -260,6 +260,10 @@ class Story:
         if words != [chosen.request]:
             # Without the id of a request, the command passes over a version that was rolled back before.
             held = {cell: version for cell, version in held.items() if version.tag not in record.left_by(Rollback, cell)}
+        if words == [path] and undone.paths != {path}:
+            # The rollback of one file leaves the other files of that merge, and must name their values.
+            staying = service.images_in(" ".join(re.findall(r"with the same merge, and stay: .*", answer.text())))
+            held = {cell: version for cell, version in held.items() if cell.image in images or cell.image not in staying}
 
         # Without a chart, an empty tag names no version to return to.
         is_clear = all(any(version) for version in held.values()) and not service.has_misnamed_patch
