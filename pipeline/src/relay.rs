@@ -15,7 +15,7 @@ mod deaths;
 pub mod description;
 mod draft;
 mod first_runs;
-mod inherited;
+pub(crate) mod inherited;
 mod mentions;
 mod merge;
 mod message;

@@ -2,6 +2,7 @@
 
 mod entries;
 mod environments;
+mod layers;
 mod needed_files;
 pub(crate) mod overlays;
 pub(crate) mod patches;
@@ -23,7 +24,9 @@ use crate::leaves::{self, keys_of, name_of};
 use crate::markers::{MARKER, is_marked};
 use crate::outline::kustomize_image;
 pub use environments::Environments;
+pub use layers::Layers;
 pub use overlays::Overlay;
+pub(crate) use templates::prints_other_number;
 pub use templates::{FollowedChart, UnreadTags};
 pub(crate) use uses::Use;
 pub use uses::{is_of_one_service, other_uses};
@@ -52,6 +55,14 @@ static IGNORED: [Ignored; 2] = [
 pub fn of_edits(file: &File<'_>, edits: &[&Edit]) -> Doubts {
     let setting = edits.iter().filter(|edit| matches!(edit.action, Action::Set(_)));
     setting.flat_map(|edit| [overwritten(file, edit), ignored_field(file, edit, &[file])]).flatten().collect()
+}
+
+/// For a sender who may not read the file with the cause. All causes have this one sentence.
+fn unexplained(FileEdit { path, edit }: &FileEdit) -> Doubt {
+    Code::NotCompared.because(format!(
+        "no environment would get {} for sure; a person who may read all files of the service sees the cause with --dry-run",
+        ChangedPlace(Some(edit)).in_words(path)
+    ))
 }
 
 pub(crate) fn overwritten(file: &File<'_>, place: &Edit) -> Option<Doubt> {
@@ -134,8 +145,8 @@ pub fn empty_tag(file: &FileEdit, results: &[Kept], has_chart: bool) -> Option<D
     results.iter().any(is_unknown).then(|| {
         Code::EmptyTag.because(format!(
             "{} would have no value, so Helm would take a default such as the present appVersion of its chart, which may never have \
-             run there; choose the version with `muster set --hold`, or declare the chart's values.yaml in {SERVICES_FILE} and run \
-             `muster adopt`",
+             run there; choose the version with `muster set --hold`. Muster knows that default only for the main chart of a \
+             service whose values.yaml is in {SERVICES_FILE}",
             ChangedPlace(Some(&file.edit)).in_words(&file.path)
         ))
     })

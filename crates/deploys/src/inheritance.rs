@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use edits::images::KeyKind;
+use edits::images::{ImageRef, KeyKind};
 use edits::{Edit, Step};
 use model::decide::values::Kept;
 use model::decide::values::order::Mark;
@@ -10,11 +10,13 @@ use model::request::ChangedPlace;
 use model::request::{Change, FileEdit, place_of};
 use model::secrets::Patterns;
 use places::Places;
+use serde_json::Value;
 
 use crate::app_version::is_empty;
 use crate::file::{File, Files};
-use crate::layout::{Chain, ServiceLayout};
+use crate::layout::{Chain, ServiceLayout, last_with};
 use crate::outline::kustomize_image;
+use crate::preferred::{candidates, has_value, overrides};
 use crate::table::{Cell, Key, Known, Layers, Table};
 use crate::versions::{whole_value, without_name};
 
@@ -135,6 +137,21 @@ fn is_dropped(key: &Key, chain: &Chain, texts: &Texts) -> bool {
     })
 }
 
+/// The keys that give the image its version instead: those that the templates prefer, and a name such as `repository: shop:v2`.
+fn bypasses(table: &Table, key: &Key, chain: &Chain, texts: &Texts) -> BTreeSet<String> {
+    let Some(place) = &key.place else { return BTreeSet::new() };
+    let value_at = |path: &str, place: &Edit| edits::values_at(path, texts.get(path)?.as_deref().ok()?, &[place]).pop()?.ok()?;
+    let mut preferred = [candidates(table, chain, place), overrides(table, chain, place)].concat();
+    preferred.retain(|other| has_value(chain, other, value_at));
+
+    let has_version = |(_, name): (&String, Value)| name.as_str().is_some_and(|name| !ImageRef::of(name).version.is_empty());
+    let mut names = edits::name_places(place);
+    // The port of a registry looks like a tag.
+    names.retain(|name| !edits::place(&name.at).to_lowercase().ends_with("registry"));
+    names.retain(|name| last_with(&chain.files, |path| value_at(path, name)).is_some_and(has_version));
+    preferred.iter().chain(&names).map(|other| edits::place(&other.at)).collect()
+}
+
 /// A hold from whose key an environment gets its value in `before`. In `after`, it gets another value, or the same from another key.
 /// A held tag also protects its digest, and the other way round. `texts` are those of the two tables.
 pub fn passed_hold<'p>(before: &'p Table, after: &Table, texts: [&Texts; 2], holds: &'p [Mark]) -> Option<(&'p Mark, &'p str)> {
@@ -147,10 +164,12 @@ pub fn passed_hold<'p>(before: &'p Table, after: &Table, texts: [&Texts; 2], hol
         let [old, new] = [before, after].map(|table| received(table, key, environment, |_, _| true));
         let [had_image, has_image] = [before, after].map(|table| sets_an_image(table, key, environment));
         let [had_lost, has_lost] = texts.map(|texts| is_dropped(key, &cell.chain, texts));
+        let [old_bypasses, new_bypasses] = texts.map(|texts| bypasses(before, key, &cell.chain, texts));
         let is_overridden = overrides_of(after, hold, environment) > overrides_of(before, hold, environment) || has_lost && !had_lost;
         let follows_chart = || cells_with(after, key).any(|other| other.chain.environment == environment && other.empty_tag.is_some());
         let has_left_chart = cell.empty_tag.is_some() && !follows_chart();
-        (old != new || had_image && !has_image || is_overridden || has_left_chart).then_some((hold, environment))
+        (old != new || had_image && !has_image || is_overridden || has_left_chart || !new_bypasses.is_subset(&old_bypasses))
+            .then_some((hold, environment))
     })
 }
 

@@ -6,17 +6,18 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::OnceLock;
 
 use edits::images::ImageRef;
-use edits::{Edit, Step};
+use edits::{Edit, Format, Step};
 use model::request::ChangedPlace;
 use model::secrets::{SecretPlaces, is_secret};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::deployed::{Certainty, each_version};
-use crate::doubts::overlays::unsure_entries;
+use crate::doubts::overlays::{Overlay, useless_by};
 use crate::doubts::patches::Patch;
 use crate::file::File;
 use crate::file_names::{is_chart, is_kustomization};
+use crate::inheritance::Texts;
 use crate::layout::{Declared, ServiceLayout, path_from};
 use crate::leaves::Leaf;
 use crate::templates::Templates;
@@ -49,9 +50,18 @@ pub struct Outline {
     /// Of a kustomization.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) patches: Vec<Patch>,
+    /// Of a kustomization that has resources: the names of the files that it mentions anywhere.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) named_files: Option<BTreeSet<String>>,
     /// The entries of a kustomization's `images` that something else in it may override.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) unsure_entries: BTreeSet<String>,
+    /// Of a kustomization with such entries: the possible files of its components and transformers.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub components: Vec<String>,
+    /// The entries that these files make useless. [`Self::of`] leaves them out.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) useless_entries: BTreeSet<String>,
     #[serde(skip)]
     positions: Positions,
 }
@@ -125,10 +135,27 @@ impl Outline {
         if is_kustomization(file.path) {
             outline.new_names = new_names(documents);
             outline.bases = bases(file.path, documents);
-            outline.unsure_entries = unsure_entries(documents);
+            for root in documents.iter().filter(|root| root["resources"].is_array() || root["bases"].is_array()) {
+                add_named_files(root, outline.named_files.get_or_insert_default());
+            }
+            if outline.all().any(|version| kustomize_image(&version.place).is_some()) {
+                let overlay = Overlay::of(file.path, file.text);
+                outline.unsure_entries = overlay.unsure_entries(documents);
+                outline.components = overlay.components;
+            }
             outline.patches = Patch::all_of(file.path, documents);
         }
         outline
+    }
+
+    /// `texts` has those of its components that exist.
+    pub fn read_components(&mut self, texts: &Texts) {
+        self.useless_entries = useless_by(&self.components, texts);
+    }
+
+    /// Whether a commit of this other file can change the outline.
+    pub fn rests_on(&self, path: &str) -> bool {
+        self.components.iter().any(|component| component == path) || self.templates.as_ref().is_some_and(|own| own.rests_on(path))
     }
 
     pub(crate) fn version_at(&self, place: &Edit) -> Option<&Version> {
@@ -161,6 +188,14 @@ fn bases(path: &str, kustomization: &[Value]) -> Vec<String> {
     let lists = kustomization.iter().flat_map(|document| ["resources", "bases"].map(|key| document[key].as_array())).flatten();
     let absolute = |relative: &str| Some(path_from(path, relative)? + "/");
     lists.flatten().filter_map(Value::as_str).filter(|text| text.starts_with("..")).filter_map(absolute).collect()
+}
+
+fn add_named_files(value: &Value, names: &mut BTreeSet<String>) {
+    let items = value.as_array().into_iter().flatten().chain(value.as_object().into_iter().flat_map(|members| members.values()));
+    items.for_each(|item| add_named_files(item, names));
+
+    let name = value.as_str().and_then(|text| text.rsplit(['/', '=']).next());
+    names.extend(name.filter(|name| !name.contains([' ', ':']) && Format::of(name).is_some()).map(str::to_owned));
 }
 
 fn new_names(kustomization: &[Value]) -> BTreeMap<String, String> {

@@ -21,7 +21,7 @@ use model::request::ChangedPlace;
 
 use crate::file::{File, Files};
 use crate::file_names::is_chart_lock;
-use crate::layout::{Part, ServiceLayout};
+use crate::layout::{Chain, Part, ServiceLayout};
 use crate::outline::{Outline, Version};
 use crate::templates::Templates;
 use crate::versions::{is_version, is_version_of_service};
@@ -202,6 +202,19 @@ impl Table {
             }
         }
         cells
+    }
+
+    /// For each file, the environments that read it.
+    pub(crate) fn chains_by_file(&self) -> BTreeMap<&str, Vec<&Chain>> {
+        let mut chains = BTreeMap::<&str, Vec<&Chain>>::new();
+        for chain in self.parts.iter().flat_map(|part| &part.chains).filter(|chain| chain.is_present) {
+            chain.files.iter().for_each(|path| chains.entry(path).or_default().push(chain));
+        }
+        chains
+    }
+
+    pub(crate) fn templates_of(&self, chain: &Chain) -> Option<&Templates> {
+        self.known.outlines.get(chain.chart.as_ref()?)?.templates.as_ref()
     }
 
     /// The files without an environment, by the service that their paths name. The environments of that service probably inherit them.

@@ -1,12 +1,14 @@
 //! What the templates of a chart do with its values, as far as their text shows it. Muster renders no chart.
 
 mod actions;
+mod choices;
 mod walk;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
+use choices::Preferred;
 use walk::Walk;
 
 const VALUES: &str = ".Values";
@@ -42,6 +44,8 @@ pub struct Templates {
     tested: BTreeSet<String>,
     /// The keys that the templates use only with `appVersion` as their default.
     with_app_version: BTreeSet<String>,
+    /// For a version, the keys that the templates take instead if they have a value.
+    preferred: BTreeMap<String, Preferred>,
 }
 
 impl Templates {
@@ -53,6 +57,7 @@ impl Templates {
             is_complete: true,
             has_files: !own.is_empty(),
             with_app_version: keys(only_in_idioms(&words)),
+            preferred: choices::preferred(&words),
             read: keys(read),
             tested: keys(tested),
             ..Self::default()
@@ -67,6 +72,26 @@ impl Templates {
     /// Whether an empty value of this key, such as `image.tag`, surely stands for `appVersion`.
     pub(crate) fn takes_app_version(&self, key: &str) -> bool {
         self.is_complete && self.with_app_version.contains(&format!(".{key}"))
+    }
+
+    /// The keys that the templates take everywhere instead of this one, such as `global.imageTag` for `image.tag`.
+    pub(crate) fn preferred_to(&self, key: &str) -> Vec<&str> {
+        let key = format!(".{key}");
+        // A helper that gets the map around the key may use it first.
+        if self.read.iter().any(|map| !map.is_empty() && *map != key && is_inside(&key, map, '.')) {
+            return Vec::new();
+        }
+        self.preferred.get(&key).into_iter().flat_map(|keys| &keys.everywhere).filter_map(|other| other.strip_prefix('.')).collect()
+    }
+
+    /// The versions that one template or more takes instead of this one, such as the tag of a job.
+    pub(crate) fn overrides_of(&self, key: &str) -> Vec<&str> {
+        let preferred = self.preferred.get(&format!(".{key}"));
+        preferred.into_iter().flat_map(|keys| &keys.somewhere).filter_map(|other| other.strip_prefix('.')).collect()
+    }
+
+    pub(crate) fn prefers_keys(&self) -> bool {
+        self.preferred.values().any(|keys| !keys.everywhere.is_empty())
     }
 
     pub(crate) fn may_read(&self, steps: &[&str]) -> bool {

@@ -12,6 +12,7 @@ use shared::store::Store;
 use super::line::Line;
 use super::{Moved, values};
 use crate::forge::Commit;
+use crate::service_layouts;
 
 /// So many merges that the head has left behind are compared with it.
 const PASSED_MERGES_MAX: usize = 4;
@@ -65,8 +66,10 @@ impl Found<'_> {
             work.push(self.row(WorkKind::AllFiles, BEHIND_LINE, moved.head, moved.head));
         }
 
+        // The first row of a file says where its commits begin.
+        work.extend(self.files_of_failed_batches(store).await?);
         let mut files = self.files_out_of_order(store).await?;
-        files.extend(self.templates_of_batches(store).await?);
+        files.extend(self.sources_of_outlines(store).await?);
         work.extend(self.files(files));
         Ok(work)
     }
@@ -122,14 +125,30 @@ impl Found<'_> {
         Ok(passed)
     }
 
-    /// The outline of a chart rests on its templates, and a batch does not record what they do.
-    async fn templates_of_batches(&self, store: &Store) -> Result<Vec<String>, StoreError> {
+    /// An outline rests on other files, such as templates and components. A batch does not record what its edits of those do.
+    async fn sources_of_outlines(&self, store: &Store) -> Result<Vec<String>, StoreError> {
         let mut files = Vec::new();
         for batch in self.recent.iter().filter(|batch| batch.merge_sha.is_some() && batch.ended_at >= Some(self.position.read_at)) {
             files.extend(current::files_of_batch(store, batch.id).await?);
         }
-        files.retain(|path| path.split('/').any(|folder| folder == "templates"));
+        if files.is_empty() {
+            return Ok(files);
+        }
+
+        let outlines = service_layouts::outlines(store, &self.moved.project.path, &self.moved.project.target_branch).await?;
+        files.retain(|path| outlines.values().any(|outline| outline.rests_on(path)));
         Ok(files)
+    }
+
+    /// A commit since the start of such a batch may have added one of its keys. So these rows begin there.
+    async fn files_of_failed_batches(&self, store: &Store) -> Result<Vec<Work>, StoreError> {
+        let mut work = Vec::new();
+        for batch in self.recent.iter().filter(|batch| batch.ended_at.is_some() && batch.merge_sha.is_none()) {
+            let Some(start) = &batch.start_sha else { continue };
+            let rows = self.files(values::underway::files_of_failed(store, batch.id).await?);
+            work.extend(rows.into_iter().map(|row| Work { since_sha: start.clone(), since_at: batch.created_at, ..row }));
+        }
+        Ok(work)
     }
 
     /// A commit that was found before the merge of a batch can follow that batch in the history.

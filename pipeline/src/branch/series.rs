@@ -51,7 +51,7 @@ impl Reader<'_> {
         };
         let partitions = partitions_of(&self.relay.store, self.project).await?;
 
-        let mut next = match classify(&files, &partitions) {
+        let own = match classify(&files, &partitions) {
             Change::Elsewhere => Vec::new(),
             Change::Edits => file_rows(work, files.iter().map(with_ids), &partitions),
             Change::Paths => {
@@ -65,11 +65,27 @@ impl Reader<'_> {
             }
         };
 
+        let resting = self.resting_on_others(&files, &partitions).await?;
+        let mut next = file_rows(work, resting.into_iter().map(UnreadFile::at), &partitions);
+        next.extend(own);
+
         // A new layout can name other files and other versions.
         if files.iter().any(|file| service_layouts::PATHS.contains(&file.path.as_str())) {
             next.push(Work { kind: WorkKind::AllFiles, files: None, ..work.clone() });
         }
         Ok(next)
+    }
+
+    /// The charts and kustomizations that use a changed file outside the partitions, such as a library. That file gets no row.
+    async fn resting_on_others(&self, files: &[FileDifference], partitions: &[Partition]) -> Result<Vec<String>, StoreError> {
+        let others: Vec<&str> = files.iter().map(|file| file.path.as_str()).filter(|path| !is_owned(path, partitions)).collect();
+        if others.is_empty() {
+            return Ok(Vec::new());
+        }
+
+        let mut outlines = service_layouts::outlines(&self.relay.store, &self.project.path, &self.project.target_branch).await?;
+        outlines.retain(|path, outline| others.iter().any(|other| outline.rests_on(other)) && files.iter().all(|file| file.path != *path));
+        Ok(outlines.into_keys().collect())
     }
 
     /// The forge may have lost a commit, or may refuse a very large comparison for good. Then all files are read.

@@ -9,6 +9,7 @@ pub mod image_names;
 pub(super) mod layout;
 mod overrides;
 mod steps;
+pub(super) mod underway;
 
 use std::collections::{BTreeMap, BTreeSet};
 

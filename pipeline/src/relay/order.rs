@@ -204,7 +204,8 @@ async fn judged(
         let advice = if history.blob(history.head, &mark.path).await?.is_some() { ADVICE } else { ADVICE_WITHOUT_FILE };
         let is_older_build = mark.own_sequence().is_some() && mark.asked_at < mark.created_at;
         let sent = if is_older_build { "this build or a higher one" } else { "this change" };
-        return Ok(Err((CHANGED_BY_OTHERS, format!("{by} changed {} after {sent} was first sent{doubt}; {advice}", mark.place()))));
+        let some = if mark.places.iter().flatten().count() > 1 { "one or more of " } else { "" };
+        return Ok(Err((CHANGED_BY_OTHERS, format!("{by} changed {some}{} after {sent} was first sent{doubt}; {advice}", mark.place()))));
     }
     let mut skipping = Vec::new();
     for mark in own.iter().filter(|mark| split.overtaken.iter().any(|one| one.own.path == mark.path)) {

@@ -178,6 +178,9 @@ async fn compare_with(relay: &Relay, batch: &Batch, head: &str) -> Result<Start,
             return Ok(Start::Outdated);
         }
     }
+    if Box::pin(relay.has_new_doubt(batch, &mut members, compared, head)).await? {
+        return Ok(Start::Outdated);
+    }
     let found = Found::Fit { start_sha: start.to_owned(), target_sha: head.to_owned() };
     let _ = relay.store.run(&NoteLook { batch: batch.id, found }).await?;
     Ok(Start::Fits)

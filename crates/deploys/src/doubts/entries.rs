@@ -1,12 +1,15 @@
 //! Finds the entries of Kustomize's `images` that match no container of their environment.
 
-use edits::Format;
+use std::collections::BTreeMap;
+
 use edits::images::ImageRef;
 use serde_json::Value;
 
+use super::overlays::documents_of;
 use super::patches::{Patch, has_unlisted_resources};
 use crate::file::File;
 use crate::file_names::is_kustomization;
+use crate::layout::folder_of;
 use crate::leaves::name_of;
 
 /// With one of these, a kustomization can get images from elsewhere.
@@ -16,23 +19,50 @@ fn has_name(image: &Value, name: &str) -> bool {
     image.as_str().is_some_and(|image| ImageRef::of(image).name == name)
 }
 
-/// The number of images with this name, also of those that get it by a new name.
-fn count(value: &Value, name: &str) -> usize {
-    match value {
-        Value::Array(items) => items.iter().map(|item| count(item, name)).sum(),
-        Value::Object(members) => {
-            let own = ["image", "newName"].into_iter().filter(|key| has_name(&value[*key], name)).count();
-            own + members.values().map(|member| count(member, name)).sum::<usize>()
-        }
-        _ => 0,
+/// The name of each image, by its object and its place there.
+type Images<'i> = BTreeMap<String, &'i str>;
+
+/// A patch replaces the image at the same place. A list item counts by its name, as it does for Kustomize.
+fn add_images<'i>(value: &'i Value, at: &str, images: &mut Images<'i>) {
+    for (number, item) in value.as_array().into_iter().flatten().enumerate() {
+        add_images(item, &format!("{at}[{}]", item["name"].as_str().map_or_else(|| number.to_string(), str::to_owned)), images);
     }
+    for (key, member) in value.as_object().into_iter().flatten() {
+        match member.as_str() {
+            Some(image) if key == "image" => drop(images.insert(at.to_owned(), ImageRef::of(image).name)),
+            Some(_) => {}
+            None => add_images(member, &format!("{at}.{key}"), images),
+        }
+    }
+}
+
+/// The images that the entries of the kustomization `path` meet. A kustomization comes after the other files of its folder.
+fn images_at<'i>(path: &str, layers: &[&'i File<'_>]) -> Images<'i> {
+    let mut ordered = layers.to_vec();
+    let last_of_folder = |file: &File<'_>| layers.iter().rposition(|other| folder_of(other.path) == folder_of(file.path));
+    ordered.sort_by_key(|file| (last_of_folder(file), is_kustomization(file.path)));
+
+    let mut images = Images::new();
+    for file in ordered.into_iter().take_while(|file| file.path != path) {
+        for (number, root) in file.documents().unwrap_or_default().iter().enumerate() {
+            if is_kustomization(file.path) {
+                let entries = root["images"].as_array().into_iter().flatten();
+                for (old, new) in entries.filter_map(|entry| entry["name"].as_str().zip(entry["newName"].as_str())) {
+                    images.values_mut().filter(|name| **name == old).for_each(|name| *name = new);
+                }
+            } else {
+                let object = name_of(root).unwrap_or_else(|| format!("{} {number}", file.path));
+                add_images(root, &format!("{object} {}", root["metadata"]["namespace"]), &mut images);
+            }
+        }
+    }
+    images
 }
 
 /// The number of containers among `objects` to which this item of `patches` gives an image with another name.
 fn renamed_by(kustomization: &str, item: &Value, objects: &[&Value], name: &str) -> usize {
     let patch = Patch::of(kustomization, item);
-    let text = item["patch"].as_str().unwrap_or_default();
-    let documents = edits::documents_resolved("", text, Some(Format::Yaml)).unwrap_or_default();
+    let documents = documents_of(item["patch"].as_str().unwrap_or_default());
     let targets = || objects.iter().filter(|object| name_of(object).is_some_and(|object| patch.names(&object)));
 
     let operations = documents.iter().filter_map(Value::as_array).flatten();
@@ -49,7 +79,6 @@ pub(super) fn matches_nothing(name: &str, path: &str, layers: &[&File<'_>]) -> b
     let (kustomizations, others): (Vec<&File<'_>>, Vec<&File<'_>>) = layers.iter().copied().partition(|file| is_kustomization(file.path));
     let objects: Vec<&Value> = others.iter().flat_map(|file| file.documents().unwrap_or_default()).collect();
 
-    let mut images: usize = objects.iter().map(|object| count(object, name)).sum();
     let mut renamed = 0;
     let mut has_resources = false;
     for file in kustomizations {
@@ -64,9 +93,7 @@ pub(super) fn matches_nothing(name: &str, path: &str, layers: &[&File<'_>]) -> b
         }
 
         for root in documents {
-            let items =
-                ["patches", "patchesJson6902", "patchesStrategicMerge"].into_iter().filter_map(|key| root[key].as_array()).flatten();
-            let items = Vec::from_iter(items);
+            let items = Vec::from_iter(Patch::items_of(root));
             let names_image = |item: &&Value| item["patch"].as_str().or(item.as_str()).is_some_and(|text| text.contains(name));
             if OTHER_SOURCES.iter().any(|key| !root[*key].is_null()) || items.iter().any(names_image) {
                 return false;
@@ -75,10 +102,8 @@ pub(super) fn matches_nothing(name: &str, path: &str, layers: &[&File<'_>]) -> b
             has_resources |= !root["resources"].is_null() || !root["bases"].is_null();
             if file.path == path {
                 renamed += items.iter().map(|item| renamed_by(path, item, &objects, name)).sum::<usize>();
-            } else {
-                images += count(root, name);
             }
         }
     }
-    has_resources && images <= renamed
+    has_resources && images_at(path, layers).values().filter(|image| **image == name).count() <= renamed
 }

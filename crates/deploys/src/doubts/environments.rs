@@ -14,18 +14,16 @@ use model::request::{ChangedPlace, FileEdit};
 use model::secrets::Patterns;
 use places::Places;
 
-use super::entries::matches_nothing;
 use super::patches::WidePatch;
 use super::templates::{chart_ignores, is_unread, unread_tag};
 use super::uses::{left_behind, stages_in};
-use super::{ignored_field, object_at};
+use super::{Layers, ignored_field, object_at, unexplained};
 use crate::app_version::is_empty;
 use crate::file::{File, Files};
 use crate::file_names::is_kustomization;
 use crate::inheritance::{Readers, Texts};
 use crate::layout::Chain;
 use crate::leaves::{keys_of, name_of};
-use crate::outline::kustomize_image;
 use crate::promotion::image_at;
 use crate::table::{Cell, Key, KeysByFile, Line, Table, slot_of};
 use crate::versions::{whole_value, without_name};
@@ -79,14 +77,6 @@ pub(super) fn sets_digest(digest: &FileEdit, tag: &FileEdit) -> bool {
     digest.path == tag.path && edits::belong_together(&digest.edit, &tag.edit)
 }
 
-/// For a sender who may not read the file with the cause. All causes have this one sentence.
-fn unexplained(FileEdit { path, edit }: &FileEdit) -> Doubt {
-    Code::NotCompared.because(format!(
-        "no environment would get {} for sure; a person who may read all files of the service sees the cause with --dry-run",
-        ChangedPlace(Some(edit)).in_words(path)
-    ))
-}
-
 impl<'v> State<'v> {
     fn of(readers: &Readers, texts: &'v Texts, places: &'v Places, patterns: &'v Patterns) -> Self {
         let files = readers.files(texts, places, patterns);
@@ -127,11 +117,10 @@ impl<'e> Environments<'e> {
 
     /// The doubts about the edits of one change. `may_read` says which files its sender may read.
     pub fn doubts(&self, edits: &[FileEdit], may_read: &dyn Fn(&str) -> bool) -> Doubts {
-        let mut doubts = self.of_rollback(edits);
+        let mut doubts = self.of_rollback(edits, may_read);
         for (file, chains) in self.with_chains(edits) {
             doubts.extend(self.overridden(file, edits, &chains, may_read));
             doubts.extend(self.without_effect(file, &chains, may_read));
-            doubts.extend(self.idle_entry(file, &chains, may_read));
             doubts.extend(self.pinned(file, edits, &chains));
             doubts.extend(chains.iter().filter_map(|chain| self.other_uses(file, chain)));
         }
@@ -139,8 +128,8 @@ impl<'e> Environments<'e> {
     }
 
     /// A rollback has fewer doubts, because its round compares what each environment gets with what it had.
-    pub fn of_rollback(&self, edits: &[FileEdit]) -> Doubts {
-        let mut doubts = Doubts::new();
+    pub fn of_rollback(&self, edits: &[FileEdit], may_read: &dyn Fn(&str) -> bool) -> Doubts {
+        let mut doubts = Layers::new(&self.after.table, &self.after.files).doubts(edits, may_read);
         for (file, chains) in self.with_chains(edits) {
             doubts.extend(self.ignored(file, &chains));
             for chain in chains {
@@ -189,24 +178,6 @@ impl<'e> Environments<'e> {
         }
         let place = ChangedPlace(Some(&file.edit)).in_words(&file.path);
         Some(Code::UnclearObject.because(format!("the patch {patch} may override {place}; list that patch in {SERVICES_FILE}")))
-    }
-
-    /// A doubt if the edit sets an entry of Kustomize's `images` that matches no container.
-    fn idle_entry(&self, file: &FileEdit, chains: &[&Chain], may_read: &dyn Fn(&str) -> bool) -> Option<Doubt> {
-        if !is_kustomization(&file.path) {
-            return None;
-        }
-        let name = kustomize_image(&file.edit)?;
-        if let Some(flaw) = self.after.table.flaws.iter().find(|flaw| flaw.path == file.path && flaw.image() == Some(name)) {
-            return Some(Code::IgnoredField.because(flaw.in_words_for(may_read)));
-        }
-
-        let is_idle = |chain: &&Chain| {
-            let layers: Vec<&File<'_>> = chain.files.iter().filter_map(|path| self.after.file(path)).collect();
-            matches_nothing(name, &file.path, &layers)
-        };
-        let place = ChangedPlace(Some(&file.edit)).in_words(&file.path);
-        chains.iter().all(is_idle).then(|| Code::IgnoredField.because(format!("{place} matches no image; correct the name of that entry")))
     }
 
     /// A doubt if each environment that gets a new tag by this edit keeps the digest of another file. The editor refuses that within one file.

@@ -14,13 +14,14 @@ use crate::file_names::is_kustomization;
 use crate::inheritance::Readers;
 use crate::layout::Chain;
 use crate::outline::kustomize_image;
+use crate::preferred;
 use crate::table::Table;
 
 impl Readers {
     /// Keeps only the files that could give these edits a doubt, as far as the database knows them.
     /// So the usual change of an environment's last file needs no other file.
     ///
-    /// Returns the charts that seem to ignore a tag. A commit may just have changed their templates.
+    /// Returns the charts that seem to ignore a tag, or to prefer another key. A commit may just have changed their templates.
     pub fn keep_files_for_doubts(&mut self, edits: &[&FileEdit]) -> BTreeSet<String> {
         let table = Table::new(self.known.clone());
         let mut tags = BTreeSet::new();
@@ -56,6 +57,7 @@ impl Readers {
             let may_be_pinned = kind == KeyKind::Tag
                 && files().any(|file| with_digests.contains(file))
                 && !edits.iter().any(|other| sets_digest(other, file));
+            let may_yield = chains.iter().any(|chain| !preferred::candidates(&table, chain, edit).is_empty());
             let seems_unread = is_unread(&table, &chains, path, edit);
 
             let has_inline_version = outlines.get(path).is_some_and(|own| own.patches.iter().any(Patch::has_inline_version));
@@ -66,6 +68,7 @@ impl Readers {
                 || may_meet_patch
                 || may_have_other_use
                 || may_be_pinned
+                || may_yield
                 || seems_unread
                 || may_be_ignored(edit)
             {
@@ -74,7 +77,7 @@ impl Readers {
             if may_meet_patch {
                 patches.extend(files().filter_map(|file| outlines.get(file)).flat_map(|own| &own.patches).map(|patch| patch.file.clone()));
             }
-            if seems_unread {
+            if seems_unread || may_yield {
                 charts.extend(chains.iter().filter_map(|chain| chain.chart.clone()));
             }
         }

@@ -15,8 +15,8 @@ use crate::outline::kustomize_image;
 /// What one kustomization does to the images beside its entries.
 pub struct Overlay {
     replaces_tags: bool,
-    /// The texts of the transformers that it has itself.
-    transformers: Vec<String>,
+    /// The transformers that it has itself.
+    transformers: Vec<Value>,
     /// The files of its other transformers, and the paths at which its components can have their kustomizations.
     pub components: Vec<String>,
 }
@@ -25,7 +25,7 @@ fn items<'d>(documents: &'d [Value], key: &'d str) -> impl Iterator<Item = &'d V
     documents.iter().filter_map(move |root| root[key].as_array()).flatten()
 }
 
-fn documents_of(text: &str) -> Vec<Value> {
+pub(super) fn documents_of(text: &str) -> Vec<Value> {
     edits::documents_resolved("", text, Some(Format::Yaml)).unwrap_or_default()
 }
 
@@ -42,12 +42,27 @@ fn replaces_tags(kustomization: &[Value]) -> bool {
     from_others.filter_map(|item| item["targets"].as_array()).flatten().any(writes_tag)
 }
 
-/// The names of the entries that a replacement or a second entry may override.
-pub(crate) fn unsure_entries(kustomization: &[Value]) -> BTreeSet<String> {
-    let has_replacement = replaces_tags(kustomization);
-    let mut seen = BTreeSet::new();
-    let names = items(kustomization, "images").filter_map(|image| image["name"].as_str());
-    names.filter(|name| has_replacement || !seen.insert(*name)).map(str::to_owned).collect()
+/// The images to which a component gives another name. No later entry with the old name matches.
+fn renamed(component: &[Value]) -> impl Iterator<Item = &str> {
+    let names = items(component, "images").filter_map(|image| image["name"].as_str().zip(image["newName"].as_str()));
+    names.filter(|(old, new)| old != new).map(|(old, _)| old)
+}
+
+/// The images to which these transformers give a version. Kustomize does that after `images`.
+fn transformed(transformers: &[Value]) -> impl Iterator<Item = &str> {
+    let images = transformers.iter().filter(|one| one["kind"] == "ImageTagTransformer").map(|one| &one["imageTag"]);
+    images.filter(|image| !image["newTag"].is_null() || !image["digest"].is_null()).filter_map(|image| image["name"].as_str())
+}
+
+/// Those that exist.
+fn documents_at(paths: &[String], texts: &Texts) -> Vec<Value> {
+    paths.iter().filter_map(|path| texts.get(path)?.as_deref().ok()).flat_map(documents_of).collect()
+}
+
+/// The names of the entries that these components and transformers make useless.
+pub(crate) fn useless_by(components: &[String], texts: &Texts) -> BTreeSet<String> {
+    let documents = documents_at(components, texts);
+    renamed(&documents).chain(transformed(&documents)).map(str::to_owned).collect()
 }
 
 impl Overlay {
@@ -67,29 +82,30 @@ impl Overlay {
         relative.extend(in_files.into_iter().map(str::to_owned));
         Self {
             components: relative.iter().filter_map(|file| path_from(path, file)).collect(),
-            transformers: inline.into_iter().map(str::to_owned).collect(),
+            transformers: inline.into_iter().flat_map(documents_of).collect(),
             replaces_tags: replaces_tags(&documents),
         }
+    }
+
+    /// The names of the entries that a replacement, an own transformer or a second entry may override.
+    pub(crate) fn unsure_entries(&self, kustomization: &[Value]) -> BTreeSet<String> {
+        let mut seen: BTreeSet<&str> = transformed(&self.transformers).collect();
+        let names = items(kustomization, "images").filter_map(|image| image["name"].as_str());
+        names.filter(|name| self.replaces_tags || !seen.insert(*name)).map(str::to_owned).collect()
     }
 
     /// `texts` has its components. The sender may not be allowed to read them, so the doubt names none.
     pub fn doubt(&self, path: &str, entry: &Edit, texts: &Texts) -> Option<Doubt> {
         let name = kustomize_image(entry)?;
-        let renames = |text: &str| {
-            items(&documents_of(text), "images")
-                .any(|image| image["name"] == name && image["newName"].as_str().is_some_and(|new| new != name))
-        };
+        let components = documents_at(&self.components, texts);
         let place = ChangedPlace(Some(entry)).in_words(path);
-        if self.components.iter().filter_map(|component| texts.get(component)?.as_deref().ok()).any(renames) {
+        if renamed(&components).any(|image| image == name) {
             return Some(
                 Code::IgnoredField.because(format!("{place} matches no image, because a component renames it; write the new name there")),
             );
         }
 
-        let in_files = self.components.iter().filter_map(|file| texts.get(file)?.as_ref().ok());
-        let mut transformers = self.transformers.iter().chain(in_files).flat_map(|text| documents_of(text));
-        let sets_version = |image: &Value| image["name"] == name && (!image["newTag"].is_null() || !image["digest"].is_null());
-        if transformers.any(|one| one["kind"] == "ImageTagTransformer" && sets_version(&one["imageTag"])) {
+        if transformed(&self.transformers).chain(transformed(&components)).any(|image| image == name) {
             return Some(Code::Overridden.because(format!("a transformer overrides {place}; set the tag there")));
         }
         self.replaces_tags.then(|| Code::Overridden.because(format!("a replacement in the same file may override {place}; set its source")))

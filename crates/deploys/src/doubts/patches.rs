@@ -33,8 +33,11 @@ pub(crate) struct Patch {
 
 impl Patch {
     pub(crate) fn all_of(kustomization: &str, documents: &[Value]) -> Vec<Self> {
-        let lists = documents.iter().flat_map(|root| ["patches", "patchesJson6902", "patchesStrategicMerge"].map(|key| &root[key]));
-        lists.filter_map(Value::as_array).flatten().map(|item| Self::of(kustomization, item)).collect()
+        documents.iter().flat_map(Self::items_of).map(|item| Self::of(kustomization, item)).collect()
+    }
+
+    pub(super) fn items_of(kustomization: &Value) -> impl Iterator<Item = &Value> {
+        ["patches", "patchesJson6902", "patchesStrategicMerge"].into_iter().filter_map(|key| kustomization[key].as_array()).flatten()
     }
 
     pub(super) fn of(kustomization: &str, item: &Value) -> Self {

@@ -51,11 +51,7 @@ pub struct UnreadTags<'t> {
 
 impl<'t> UnreadTags<'t> {
     pub fn of(table: &'t Table) -> Self {
-        let mut chains = BTreeMap::<&str, Vec<&Chain>>::new();
-        for chain in table.parts.iter().flat_map(|part| &part.chains).filter(|chain| chain.is_present) {
-            chain.files.iter().for_each(|path| chains.entry(path).or_default().push(chain));
-        }
-        Self { table, chains }
+        Self { table, chains: table.chains_by_file() }
     }
 
     /// The charts that ignore the tag of this edit. It has none unless all of its environments do.
@@ -71,23 +67,19 @@ impl<'t> UnreadTags<'t> {
     /// A doubt if the edit writes a number that the templates surely print in another form.
     fn of_number(&self, FileEdit { path, edit }: &FileEdit) -> Option<Doubt> {
         let Action::Set(value) = &edit.action else { return None };
-        if !is_changed_by_helm(value) {
-            return None;
-        }
-
-        let charts = self.chains.get(path.as_str())?.iter().filter_map(|chain| self.table.known.outlines.get(chain.chart.as_ref()?));
-        let mut templates = charts.filter_map(|chart| chart.templates.as_ref());
         let place = ChangedPlace(Some(edit)).in_words(path);
         let words =
             format!("{place} would get a number that Helm prints in another form, as 1.1 for 1.10; put the tag of the source in quotes");
-        templates.any(|own| own.takes_app_version(&edits::place(&edit.at))).then(|| Code::IgnoredField.because(words))
+        let mut chains = self.chains.get(path.as_str())?.iter();
+        chains.any(|chain| prints_other_number(self.table, chain, edit, value)).then(|| Code::IgnoredField.because(words))
     }
 }
 
 /// Helm reads each number of the values as a float, and prints a million as `1e+06`.
-fn is_changed_by_helm(value: &Value) -> bool {
+pub(crate) fn prints_other_number(table: &Table, chain: &Chain, place: &Edit, value: &Value) -> bool {
     let text = text_of(value);
-    !value.is_string() && text.parse::<f64>().is_ok_and(|number| number >= 1e6 || number.to_string() != text)
+    let is_changed = !value.is_string() && text.parse::<f64>().is_ok_and(|number| number >= 1e6 || number.to_string() != text);
+    is_changed && table.templates_of(chain).is_some_and(|templates| templates.takes_app_version(&edits::place(&place.at)))
 }
 
 pub(super) fn unread_tag(path: &str, edit: &Edit) -> Doubt {

@@ -292,12 +292,12 @@ impl<'p> Planner<'p> {
     /// Decides into which file the value goes, and after which open change. Returns whether it needs an override.
     fn choose_place(&self, version: &Version, one: &mut Copied) -> bool {
         let other_value = |place: &FileEdit, one: &Copied| underway::other_value(place, one, self.open, self.files);
-        let in_later_file = one.later.iter().rev().find_map(|place| other_value(place, one));
+        one.underway = one.later.iter().rev().find_map(|place| other_value(place, one));
 
         let mut must_override = false;
         if let Writing::Layered(layered) = &version.writing {
             let is_last = version.sides[1].last() == Some(&one.pair.to.path);
-            must_override = !layered.own_files.contains(&one.pair.to.path) || in_later_file.is_some() && !is_last;
+            must_override = !layered.own_files.contains(&one.pair.to.path) || one.underway.is_some() && !is_last;
             if must_override {
                 one.added = overrides::find(one, layered, self.files);
             }
@@ -305,7 +305,7 @@ impl<'p> Planner<'p> {
 
         one.follows_change = other_value(one.place(), one).is_some();
         let in_chart = || other_value(&one.followed.as_ref()?.app_version, one);
-        one.underway = in_later_file.or_else(|| other_value(&one.pair.to, one)).or_else(in_chart);
+        one.underway = one.underway.clone().or_else(|| other_value(&one.pair.to, one)).or_else(in_chart);
         must_override
     }
 }

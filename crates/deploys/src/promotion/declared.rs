@@ -243,7 +243,8 @@ impl Pairing<'_> {
             own_files: chain.files.iter().filter(|path| chain.is_own(path, self.direction.to)).cloned().collect(),
             object: version_of(table, cell).and_then(|version| version.object.clone()),
             image: image.map(str::to_owned),
-            may_set_image: is_inherited && with_image.is_some_and(|lines| lines.iter().all(|other| in_source(other) == in_source(line))),
+            is_inherited,
+            may_set_image: with_image.is_some_and(|lines| lines.iter().all(|other| in_source(other) == in_source(line))),
         }
     }
 

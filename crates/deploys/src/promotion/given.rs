@@ -14,6 +14,7 @@ use super::files::check_readable;
 use super::pairs::{Lacking, has_version};
 use super::{Direction, Selection, Service, select};
 use crate::app_version::is_empty;
+use crate::doubts::Overlay;
 use crate::file::Files;
 use crate::services::{self, UnclearName};
 use crate::table::{Known, Table};
@@ -97,7 +98,8 @@ impl<'d> Deploy<'d> {
 
     /// The files whose texts the plan needs.
     pub fn paths(&self) -> BTreeSet<String> {
-        self.services.values().flat_map(Service::paths).collect()
+        let undeclared = images::undeclared_keys(self).into_iter().map(|key| key.path.clone());
+        self.services.values().flat_map(Service::paths).chain(undeclared).collect()
     }
 
     /// Whether a new file at this path would belong to the service.
@@ -112,6 +114,12 @@ impl<'d> Deploy<'d> {
         let planned = writing::plan(&image, self.given, files).map_err(|why| self.refusal(why))?;
         if !planned.edits.iter().all(|file| (self.may_read)(&file.path)) {
             return Err(Unplanned::Forbidden);
+        }
+        // An entry of Kustomize's `images` reaches each container.
+        if let Some(path) = image.undeclared
+            && !planned.edits.iter().any(Overlay::has_entry)
+        {
+            return Err(self.refusal(Obstacle::StaysBehind(path)));
         }
         Ok(planned)
     }

@@ -24,6 +24,8 @@ pub(super) struct Layered {
     pub image: Option<String>,
     /// No other container with this image needs another version.
     pub may_set_image: bool,
+    /// The destination gets the value from a file that is not its own.
+    pub is_inherited: bool,
     /// For the source and for the destination: the key `appVersion`, if its empty tag stands for that.
     pub followed: [Option<FileEdit>; 2],
     /// In all regions of the source: the places that have the version, or that would override it.

@@ -35,7 +35,9 @@ pub(super) fn find(copied: &Copied, inherited: &Layered, files: &Files<'_>) -> O
 }
 
 fn in_images(copied: &Copied, new: &Value, inherited: &Layered) -> Option<(Edit, Value)> {
-    if new.is_null() || !inherited.may_set_image || !is_set_by_kustomize(&copied.pair.to.edit) {
+    // An own value needs an entry only if an open change adds one.
+    let needs_entry = inherited.is_inherited || copied.underway.is_some();
+    if new.is_null() || !needs_entry || !inherited.may_set_image || !is_set_by_kustomize(&copied.pair.to.edit) {
         return None;
     }
     let key = match *keys_of(&copied.pair.to.edit.at).last()? {

@@ -2,21 +2,27 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use edits::Edit;
 use model::decide::values::Kept;
+use model::paths::file_name;
+use serde_json::Value;
 
 use super::{Cell, Flaw, FlawCause, Key, Table, slot_of};
 use crate::doubts::patches::{Patch, may_override};
-use crate::layout::folder_of;
+use crate::doubts::prints_other_number;
+use crate::file_names::is_kustomization;
+use crate::layout::{Chain, folder_of};
 use crate::outline::{Outline, kustomize_image};
+use crate::preferred::instead_of;
+use crate::templates::Templates;
 
 /// The positions of the keys that have a value.
 pub(crate) type KeysByFile = BTreeMap<String, Vec<usize>>;
 
 impl Table {
-    /// The charts whose `appVersion` an empty tag may stand for.
-    pub fn followed_charts(&self) -> BTreeSet<String> {
-        let cells = self.lines.iter().flat_map(|line| &line.cells);
-        cells.filter_map(Cell::followed_key).map(|key| self.known.keys[key].path.clone()).collect()
+    /// The charts of its environments.
+    pub fn charts(&self) -> BTreeSet<String> {
+        self.lines.iter().flat_map(|line| &line.cells).filter_map(|cell| cell.chain.chart.clone()).collect()
     }
 
     /// The warnings then name each cause.
@@ -29,18 +35,8 @@ impl Table {
                 flaws.extend(self.leave_unsure_chart(cell));
             }
             line.cells.retain(|cell| {
-                let Key { path, place, .. } = self.key(cell);
-                let entry = place.as_ref().and_then(kustomize_image).zip(self.known.outlines.get(path));
-                if entry.is_some_and(|(name, outline)| outline.unsure_entries.contains(name)) {
-                    flaws.insert(Flaw { path: path.clone(), cause: FlawCause::Replacement });
-                    return false;
-                }
-
-                let Some(patch) = self.patch_over(cell, &keys) else { return true };
-                flaws.insert(Flaw {
-                    path: patch.file.clone(),
-                    cause: FlawCause::UnappliedPatch { is_listed: cell.chain.reads(&patch.file) },
-                });
+                let Some(flaw) = self.flaw_of(cell, &keys) else { return true };
+                flaws.insert(flaw);
                 false
             });
         }
@@ -48,6 +44,47 @@ impl Table {
         lines.retain(|line| !line.cells.is_empty());
         self.lines = lines;
         self.flaws.extend(flaws);
+    }
+
+    /// Why the environment may not run the version of this cell.
+    fn flaw_of(&self, cell: &Cell, keys: &KeysByFile) -> Option<Flaw> {
+        let Key { path, name, place, value, .. } = self.written_key(cell);
+        let place = place.as_ref()?;
+        let own = |cause: FlawCause| Some(Flaw { path: path.clone(), cause });
+
+        if let Some((image, outline)) = kustomize_image(place).zip(self.known.outlines.get(path))
+            && (outline.unsure_entries.contains(image) || outline.useless_entries.contains(image))
+        {
+            return own(FlawCause::UnsureEntry);
+        }
+        if self.is_unlisted(&cell.chain, path) {
+            return own(FlawCause::UnlistedFile);
+        }
+        if let Some(other) = instead_of(self, &cell.chain, place, |path, place| self.value_at(keys, path, place)) {
+            return own(FlawCause::PreferredKey { key: name.clone(), other: edits::place(&other.at) });
+        }
+        if matches!(value, Kept::Value(value) if prints_other_number(self, &cell.chain, place, value)) {
+            return own(FlawCause::Number { key: name.clone() });
+        }
+
+        let patch = self.patch_over(cell, keys)?;
+        Some(Flaw { path: patch.file.clone(), cause: FlawCause::UnappliedPatch { is_listed: cell.chain.reads(&patch.file) } })
+    }
+
+    /// Whether the file has Kubernetes objects, and the kustomization of its folder does not mention it. Kustomize then ignores it.
+    pub(crate) fn is_unlisted(&self, chain: &Chain, path: &str) -> bool {
+        let outlines = &self.known.outlines;
+        let beside = chain.files.iter().filter(|other| is_kustomization(other) && folder_of(other) == folder_of(path));
+        let mut lists = beside.filter_map(|other| outlines.get(other)?.named_files.as_ref());
+        let has_objects = || outlines.get(path).is_some_and(|own| own.all().any(|version| version.object.is_some()));
+        !is_kustomization(path) && lists.next().is_some_and(|names| !names.contains(file_name(path))) && has_objects()
+    }
+
+    /// The table has only the values of versions, and of keys that requests have set.
+    fn value_at(&self, keys: &KeysByFile, path: &str, place: &Edit) -> Option<Value> {
+        let name = edits::place(&place.at);
+        let key = keys.get(path)?.iter().map(|number| &self.known.keys[*number]).find(|key| key.name == name)?;
+        if let Kept::Value(value) = &key.value { Some(value.clone()) } else { None }
     }
 
     /// The key `appVersion`, if the templates of its chart take it while the tag of this cell is empty.
@@ -75,7 +112,8 @@ impl Table {
 
     pub(crate) fn keys_by_file(&self) -> KeysByFile {
         let mut keys = KeysByFile::new();
-        if self.known.outlines.values().any(|outline| !outline.patches.is_empty()) {
+        let needs_keys = |outline: &Outline| !outline.patches.is_empty() || outline.templates.as_ref().is_some_and(Templates::prefers_keys);
+        if self.known.outlines.values().any(needs_keys) {
             for (number, key) in self.known.keys.iter().enumerate().filter(|(_, key)| key.value != Kept::Missing) {
                 keys.entry(key.path.clone()).or_default().push(number);
             }

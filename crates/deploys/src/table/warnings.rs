@@ -28,8 +28,14 @@ pub(crate) enum FlawCause {
     OtherDefault { chart: String, key: String },
     /// The file has a patch that the table has not applied.
     UnappliedPatch { is_listed: bool },
-    /// A replacement or a second entry may override the `images` of the file.
-    Replacement,
+    /// A replacement, a transformer, a component or a second entry may override the `images` of the file.
+    UnsureEntry,
+    /// The kustomization of its folder does not mention the file.
+    UnlistedFile,
+    /// The templates take the other key instead.
+    PreferredKey { key: String, other: String },
+    /// Helm prints this number in another form.
+    Number { key: String },
 }
 
 /// The path, if the reader may know it.
@@ -46,7 +52,10 @@ impl Flaw {
             | FlawCause::UnlistedBase { .. }
             | FlawCause::OtherDefault { .. }
             | FlawCause::UnappliedPatch { .. }
-            | FlawCause::Replacement => None,
+            | FlawCause::UnsureEntry
+            | FlawCause::UnlistedFile
+            | FlawCause::PreferredKey { .. }
+            | FlawCause::Number { .. } => None,
         }
     }
 
@@ -73,7 +82,16 @@ impl Flaw {
                 let chart = shown_path(chart, may_read);
                 format!("the templates of {chart} do not show that an empty {key} stands for its appVersion; set a tag to see a version")
             }
-            FlawCause::Replacement => format!("Muster shows no tag that a replacement or a second entry in {path} may override"),
+            FlawCause::UnsureEntry => {
+                format!("Muster shows no tag of {path} that a replacement, a transformer, a component or a second entry may override")
+            }
+            FlawCause::UnlistedFile => {
+                format!("Kustomize ignores {path}, because the kustomization beside it does not list it; add it there")
+            }
+            FlawCause::PreferredKey { key, other } => {
+                format!("the templates do not use {key} of {path} while {other} has a value, so Muster does not show it")
+            }
+            FlawCause::Number { key } => format!("Helm prints {key} of {path} in another form, as 1.1 for 1.10; put that tag in quotes"),
             FlawCause::UnappliedPatch { is_listed } => {
                 let cure =
                     if *is_listed { "give its target the name of one object".to_owned() } else { format!("list it in {SERVICES_FILE}") };

@@ -109,3 +109,52 @@ fn a_tag_that_no_name_reaches_is_not_read() {
     }
     assert!(Templates::default().may_read(&["image", "tag"]));
 }
+
+fn preferred_to_tag(template: &str) -> String {
+    Templates::of(&[template], &[LIBRARY]).preferred_to("image.tag").join(" ")
+}
+
+#[test]
+fn each_way_to_prefer_another_key_is_found() {
+    for template in [
+        "{{ .Values.global.tag | default .Values.image.tag | default .Chart.AppVersion | quote }}",
+        "{{ default .Values.image.tag .Values.global.tag }}",
+        "{{ (.Values.global).tag | toString | default (.Values.image.tag | default .Chart.AppVersion) }}",
+        r#"{{ printf "shop:%s" (coalesce $.Values.global.tag (printf "v%s" .Values.image.tag)) }}"#,
+        r#"{{ default (include "library.image" .) .Values.global.tag }}"#,
+        r#"{{ if .Values.global.tag }}{{ else }}{{ template "own" . }}{{ end }}{{ define "own" }}{{ include "library.image" . }}{{ end }}"#,
+        "{{ $tag := or .Values.global.tag .Values.image.tag }}{{ $tag }}",
+        "{{ if .Values.global.tag }}{{ .Values.global.tag }}{{ else if .Values.image.tag }}{{ .Values.image.tag }}{{ end }}",
+        "{{ with .Values.global.tag }}{{ . }}{{ else }}{{ range .Values.jobs }}{{ end }}{{ .Values.image.tag }}{{ end }}",
+        "{{ $tag := .Values.image.tag }}{{ if .Values.global }}{{ if .Values.global.tag }}{{ $tag = 1 }}{{ end }}{{ end }}",
+    ] {
+        assert_eq!(preferred_to_tag(template), "global.tag", "{template}");
+    }
+}
+
+#[test]
+fn no_key_is_preferred_to_a_tag_that_comes_first_in_one_place() {
+    for template in [
+        "{{ .Values.image.tag | default .Values.global.tag }}",
+        "{{ .Values.job.tag | default .Values.image.tag }} {{ .Values.image.tag }}",
+        r#"{{ .Values.job.tag | default .Values.image.tag }} {{ include "library.image" . }}"#,
+        r#"{{ printf "%s:%s" .Values.image.repository .Values.image.tag }}"#,
+        r#"{{ .Values.job.tag | default .Values.image.tag }} {{ include "common.image" (dict "root" .Values.image) }}"#,
+        "{{ $tag := .Values.image.tag }}{{ if .Values.canary }}{{ if .Values.next }}{{ $tag = .Values.next }}{{ end }}{{ end }}",
+        "{{ if .Values.stateful }}{{ .Values.image.tag }}{{ else }}{{ .Values.image.tag }}{{ end }}",
+        "{{ if not .Values.enabled }}{{ else }}{{ .Values.image.tag }}{{ end }}",
+        r#"{{ if eq .Values.kind "job" }}{{ else }}{{ .Values.image.tag }}{{ end }}"#,
+        "{{ if .Values.name }}{{ else }}{{ end }}{{ .Values.image.tag }}",
+        "{{ if .Values.image.tag }}{{ else }}{{ .Values.image.tag }}{{ end }}",
+        "{{ ) ( .Values.image.tag | }}{{ else }}{{ end }}",
+    ] {
+        assert_eq!(preferred_to_tag(template), "", "{template}");
+    }
+}
+
+#[test]
+fn a_tag_that_one_container_prefers_is_an_override() {
+    let server = r#"{{ if .Values.paused }}{{ else }}{{ default (include "library.image" .) .Values.server.tag }}{{ end }}"#;
+    let templates = Templates::of(&[server, r#"{{ include "library.image" . }}"#], &[LIBRARY]);
+    assert_eq!((templates.preferred_to("image.tag"), templates.overrides_of("image.tag")), (Vec::new(), vec!["server.tag"]));
+}

@@ -14,7 +14,7 @@ type Name = Option<String>;
 
 #[derive(Default)]
 pub(super) struct Walk {
-    /// Of all actions that can run, with their braces. `with` has become `if`.
+    /// Of all actions that can run, with their braces. `with` has become `if`. Each template begins with `define` and its name.
     pub words: Vec<String>,
     pub read: BTreeSet<String>,
     pub tested: BTreeSet<String>,
@@ -25,7 +25,7 @@ pub(super) struct Walk {
 struct Includes<'a> {
     bodies: BTreeMap<&'a str, Vec<&'a [Action<'a>]>>,
     seen: BTreeSet<(&'a str, Name)>,
-    open: Vec<(&'a [Action<'a>], Name)>,
+    open: Vec<(&'a str, &'a [Action<'a>], Name)>,
 }
 
 struct Scope<'a> {
@@ -53,7 +53,7 @@ impl<'a> Includes<'a> {
             return false;
         }
         if self.seen.insert((name, data.clone())) {
-            self.open.extend(bodies.iter().map(|body| (*body, data.clone())));
+            self.open.extend(bodies.iter().map(|body| (name, *body, data.clone())));
         }
         true
     }
@@ -110,10 +110,11 @@ impl Walk {
                 }
             }
         }
-        includes.open.extend(files[..own.len()].iter().map(|actions| (&actions[..], Some(String::new()))));
+        includes.open.extend(files[..own.len()].iter().map(|actions| ("FILE", &actions[..], Some(String::new()))));
 
         let mut walk = Self::default();
-        while let Some((mut actions, data)) = includes.open.pop() {
+        while let Some((name, mut actions, data)) = includes.open.pop() {
+            walk.words.extend(["{{", "define", name, "}}"].map(str::to_owned));
             let mut scope = Scope { dot: data.clone(), variables: vec![("$", data)], blocks: Vec::new() };
             while let [action, rest @ ..] = actions {
                 actions = rest;

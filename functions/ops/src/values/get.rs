@@ -107,6 +107,10 @@ pub struct Readable<'c> {
 }
 
 impl Readable<'_> {
+    pub(super) fn may_read(&self, target: &TargetKey, path: &str) -> bool {
+        self.rights.as_ref().is_none_or(|rights| rights.reads_values(&self.partition.key, target, path))
+    }
+
     pub fn audience(&self, path: &str) -> Audience {
         self.rights.as_ref().map_or(Audience::Trusted, |rights| rights.audience(self.partition.key.as_str(), path))
     }

@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use api::promotions::State;
 use api::promotions::{PlanPromotion, PlannedRequest, PromotedService, Promotion};
 use api::values::NoValue;
+use deploys::doubts::Layers;
 use deploys::file::{File, Files};
 use deploys::promotion::{self, Copied, Direction, Plan, Planner, Selection, Service};
 use deploys::services::UnclearName;
@@ -289,7 +290,11 @@ fn plans(
         if !needed.is_subset(paths) {
             return Ok(Planned::NeedsFiles(needed));
         }
-        let plans = Planner::new(&table, files, order.direction(), open, order.anchors).plans(services);
+        let mut plans = Planner::new(&table, files, order.direction(), open, order.anchors).plans(services);
+        let layers = Layers::new(&table, files);
+        for (_, plan) in &mut plans {
+            plan.doubts.extend(layers.doubts(&plan.edits, &|path| reach.partition_of(path).is_some()));
+        }
         Ok(Planned::Plans(plans, Box::new(table)))
     })
 }

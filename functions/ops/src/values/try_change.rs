@@ -36,8 +36,7 @@ pub async fn run(relay: &Relay, event: Event, caller: Option<&Identity>) -> Answ
         return Ok(refused(NoValue::Forbidden, format!("you may select the items of {} only by their names", file.path)));
     }
 
-    let key = &readable.partition.key;
-    let may_read = |path: &str| readable.rights.as_ref().is_none_or(|rights| rights.reads_values(key, &target, path));
+    let may_read = |path: &str| readable.may_read(&target, path);
     Box::pin(trial(relay, &readable.partition, change, &may_read)).await.map_err(unread)
 }
 

@@ -62,7 +62,8 @@ pub async fn run(relay: &Relay, event: Event, caller: Option<&Identity>) -> Answ
     }
 
     let wanted = if has_key || place.is_some() { Wanted::EachKey(place.as_ref()) } else { Wanted::AnyKey };
-    match Box::pin(trial(relay, partition, path.as_deref().map(|path| (path, wanted)), change)).await {
+    let may_read = |path: &str| readable.may_read(&target, path);
+    match Box::pin(trial(relay, partition, path.as_deref().map(|path| (path, wanted)), change, &may_read)).await {
         Ok(mut tried) => {
             let shown = |why: String| stored::rejection_for(&why, &partition.settings.secrets, |path| readable.audience(path));
             tried.rejection = tried.rejection.map(shown);
@@ -101,6 +102,7 @@ async fn trial(
     partition: &Partition,
     file: Option<(&str, Wanted<'_>)>,
     change: Option<Change>,
+    may_read: &(dyn Fn(&str) -> bool + Sync),
 ) -> Result<TriedRollback, EffectError> {
     let project = ProjectRef::of(&partition.settings);
     let mut paths: BTreeSet<String> = file.iter().map(|(path, _)| (*path).to_owned()).collect();
@@ -161,7 +163,7 @@ async fn trial(
             };
             refused = Box::pin(relay.check_inherited(&scope, &head, &members)).await?;
             if refused.is_empty() {
-                let found = Box::pin(relay.doubts(&scope, &head, &members, (&files, &rendered), None)).await?;
+                let found = Box::pin(relay.doubts(&scope, &head, &members, (&files, &rendered), Some(may_read))).await?;
                 doubts.extend(found.into_iter().flat_map(|(_, own)| own));
             }
         }

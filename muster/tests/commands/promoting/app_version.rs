@@ -1,5 +1,6 @@
 //! An empty tag stands for `appVersion`. Real Helm makes each chart by `helm create`, and judges the results.
 
+use local::gitlab::PipelinePlan;
 use model::paths::SERVICES_FILE;
 
 use super::Shop;
@@ -264,9 +265,98 @@ async fn a_promotion_copies_no_number_that_helm_prints_in_another_form() {
         shop.commit(&[(STAGING, &tag(number))]).await;
         assert_eq!(shop.runs_in("staging"), printed);
         shop.promote("olga", "shop --yes", 1, "put the tag of the source in quotes").await;
+        let listed = shop.expect("olga", "deploys", 0, &format!("Helm prints image.tag of {STAGING} in another form")).await;
+        assert!(!listed.out.contains(number), "{listed:?}");
     }
 
     shop.commit(&[(STAGING, &tag("812"))]).await;
     shop.promote("olga", "shop --yes --wait", 0, "").await;
     assert_eq!(shop.runs_in("prod"), "812");
+}
+
+#[tokio::test]
+async fn a_key_that_the_templates_prefer_stops_each_command_and_passes_no_hold() {
+    let mut files = created("apps/shop", "1.1.0");
+    for (_, text) in &mut files {
+        *text = text.replace(".Values.image.tag | default", "(.Values.global).imageTag | default .Values.image.tag | default");
+    }
+    let defaults = files[1].1.clone();
+    let shop = Shop::with_created(Some(ENTRY), files, &[(STAGING, &tag("1.3.0")), (PROD, &tag("1.2.0"))]).await;
+    shop.expect("olga", &format!("set {PROD} image.tag=1.2.1 --hold --wait"), 0, "").await;
+    let global = "set apps/shop/values.yaml global.imageTag=2.0.0 --create --wait";
+    shop.expect("olga", global, 8, "prod gets a held value").await;
+    shop.expect("olga", &format!("set {PROD} image.repository=nginx:2.0.0 --create --wait"), 8, "prod gets a held value").await;
+    shop.expect("olga", &format!("set {PROD} image.pullPolicy=Always --create --wait"), 0, "").await;
+    assert_eq!(shop.runs_in("prod"), "1.2.1");
+
+    shop.expect("olga", "release shop --env prod", 0, "Released").await;
+    shop.expect("olga", global, 0, "").await;
+    let cause = format!("do not use {PROD} image.tag while global.imageTag has a value");
+    for line in [format!("set {PROD} image.tag=1.4.0 --wait"), format!("rollback {PROD} image.tag --yes")] {
+        shop.expect("olga", &line, 1, &cause).await;
+    }
+    shop.promote("olga", "shop --yes", 1, &cause).await;
+    let listed = shop.expect("olga", "deploys", 0, "while global.imageTag has a value").await;
+    assert!(listed.out.contains("prod\t2.0.0") && !listed.out.contains("1.2.1") && shop.runs_in("prod") == "2.0.0", "{listed:?}");
+
+    shop.commit(&[("apps/shop/values.yaml", &format!("{defaults}global:\n  imageTag: \"\"\n"))]).await;
+    shop.promote("olga", "shop --yes --wait --rolled-back", 0, "1.2.1 → 1.3.0").await;
+    shop.expect("olga", "set shop --env staging 1.4.0 --wait", 0, "").await;
+    assert_eq!([shop.runs_in("staging"), shop.runs_in("prod")], ["1.4.0", "1.3.0"]);
+}
+
+#[tokio::test]
+async fn a_library_outside_the_folders_of_muster_is_read_again_after_a_commit() {
+    let chart =
+        "apiVersion: v2\nname: shop\nversion: 1.0.0\nappVersion: 1.1.0\ndependencies: [{name: lib, repository: file://../../lib}]\n";
+    let helper = "lib/templates/_image.tpl";
+    let image = r#"{{ define "lib.image" }}nginx:{{ .Values.image.tag | default .Chart.AppVersion }}{{ end }}"#;
+    let pod = ("apps/shop/templates/pod.yaml", "image: {{ include \"lib.image\" . }}\n");
+    let files = [(CHART, chart), ("apps/shop/values.yaml", EMPTY_TAG), pod, (helper, image), (STAGING, NO_TAG)];
+    let shop = Shop::with_created(Some(ENTRY), Vec::new(), &files).await;
+    shop.expect("olga", "deploys", 0, "shop\tstaging\t1.1.0").await;
+
+    shop.commit(&[(helper, &image.replace(".Chart.AppVersion", "\"latest\""))]).await;
+    let warns = async || shop.run("olga", "deploys").await.err.contains("set a tag to see a version").then_some(());
+    muster_tests::deadline::until("a warning about the templates", warns).await;
+}
+
+#[tokio::test]
+async fn a_person_adds_the_key_that_an_open_batch_would_add() {
+    for by_hand in ["v5", "v6"] {
+        let shop = Shop::following("1.0.0", NO_TAG, NO_TAG).await;
+        let forge = &shop.journey.forge;
+        forge.set_pipeline(PipelinePlan::Hang);
+        let request = shop.send("olga", &format!("set {PROD} image.tag=v5 --create")).await;
+        muster_tests::deadline::until("a pipeline", async || forge.merge_requests().pop()?.pipeline).await;
+
+        shop.commit(&[(PROD, &tag(by_hand))]).await;
+        shop.expect("olga", &format!("watch {request}"), i32::from(by_hand != "v5"), "").await;
+        let history = async || Some(shop.run("olga", &format!("history {PROD} image.tag")).await.out).filter(|out| out.contains("dora"));
+        let history = muster_tests::deadline::until("the commit in the history", history).await;
+        assert_eq!(history.matches("dora").count(), 1, "{history}");
+        shop.expect("olga", "deploys", 0, &format!("prod\t{by_hand}")).await;
+    }
+}
+
+#[tokio::test]
+async fn a_hold_stops_the_own_tag_of_one_container_that_gets_the_held_value() {
+    let pod = r#"{{ define "tag" }}{{ default .Chart.AppVersion .Values.image.tag }}{{ end }}
+kind: Pod
+containers:
+- image: "nginx:{{ default (include "tag" .) .Values.server.image.tag }}"
+- image: "nginx:{{ include "tag" . }}"
+"#;
+    let defaults = ("apps/shop/values.yaml", "image: {tag: ''}\nserver: {image: {tag: ''}}\n");
+    let chart = (CHART, "apiVersion: v2\nname: shop\nversion: 1.0.0\n");
+    let shop =
+        Shop::with_created(Some(ENTRY), Vec::new(), &[chart, defaults, ("apps/shop/templates/pod.yaml", pod), (PROD, &tag("1.0.0"))]).await;
+    shop.expect("olga", "set shop --env prod 1.1.0 --hold --wait", 0, "").await;
+
+    let own = format!("set {PROD} server.image.tag=2.0.0 --create --wait");
+    shop.expect("olga", &own, 8, "prod gets a held value").await;
+    shop.expect("olga", "release shop --env prod", 0, "Released").await;
+    shop.expect("olga", &own, 0, "").await;
+    shop.expect("olga", &format!("set {PROD} image.tag=1.2.0 --wait"), 0, "").await;
+    assert_eq!(shop.runs_in("prod"), "2.0.0");
 }

@@ -1,5 +1,6 @@
 //! A change that would have no effect, or half an effect, needs `--anyway`.
 
+use local::gitlab::{PipelinePlan, PipelineStatus};
 use serde_json::json;
 
 use super::{Shop, path};
@@ -195,7 +196,129 @@ async fn an_entry_for_an_image_that_a_component_renames_is_neither_promoted_nor_
     let set = "set apps/cart/prod/kustomization.yaml images[name=r/cart].newTag=1.5.0 --wait";
     shop.promote("olga", "cart --yes", 1, "a component renames it").await;
     shop.expect("olga", set, 1, "a component renames it").await;
+    assert!(!shop.expect("olga", "deploys", 0, "a component or a second entry may override").await.out.contains("1.0.0"));
 
     shop.commit(&[(component, "kind: Component\nimages: [{name: r/db, newName: m/db}]\n")]).await;
     shop.expect("olga", set, 0, "").await;
+    let shows = async || shop.run("olga", "deploys").await.out.contains("prod\t1.5.0").then_some(());
+    muster_tests::deadline::until("the version of the entry", shows).await;
+}
+
+#[tokio::test]
+async fn the_plan_of_a_promotion_sees_an_entry_that_matches_no_container() {
+    let pod = "apps/cart/pod.yaml";
+    let with_image = |image: &str| format!("kind: Pod\nmetadata: {{name: cart}}\nspec: {{containers: [{{name: cart, image: {image}}}]}}\n");
+    let overlay = "resources: [../pod.yaml]\nimages: [{name: r/cart, newTag: VERSION}]\n";
+    let entry = "- files: ['apps/{service}/pod.yaml', 'apps/{service}/{environment}/kustomization.yaml']";
+    let shop = Shop::with_entries(entry, &[(pod, &with_image("r/basket")), ("apps/cart/ENV/kustomization.yaml", overlay)]).await;
+    shop.promote("olga", "cart --dry-run", 1, "matches no image; correct the name of that entry").await;
+
+    shop.commit(&[(pod, &with_image("r/cart"))]).await;
+    shop.promote("olga", "cart --yes --wait", 0, "1.0.0 → 2.0.0").await;
+}
+
+#[tokio::test]
+async fn a_rollback_gives_an_added_container_the_inherited_tag_only_under_the_same_name() {
+    let with_image =
+        |image: &str| format!("kind: Pod\nmetadata: {{name: cart}}\nspec:\n  containers:\n  - name: cart\n    image: {image}\n");
+    let base = format!("kind: Service\nmetadata: {{name: cart}}\nspec: {{type: ClusterIP}}\n---\n{}", with_image("r/cart:1.0.0"));
+    let files = [("apps/cart/pod.yaml", base.as_str()), ("apps/cart/ENV/patch.yaml", "kind: Pod\nmetadata: {name: cart}\n")];
+    let shop = Shop::with_entries("- files: ['apps/{service}/pod.yaml', 'apps/{service}/{environment}/patch.yaml']", &files).await;
+    let [staging, prod] = ["apps/cart/staging/patch.yaml", "apps/cart/prod/patch.yaml"];
+    shop.commit(&[(staging, &with_image("other/cart:3.0.0")), (prod, &with_image("r/cart:2.0.0"))]).await;
+
+    shop.expect("olga", &format!("rollback {staging} --yes"), 1, "set the name and the tag yourself").await;
+    shop.expect("olga", &format!("rollback {prod} --yes --wait"), 0, "2.0.0 → 1.0.0").await;
+    assert_eq!(shop.journey.file_on_main(prod).expect("a patch"), with_image("r/cart:1.0.0").trim_end());
+    assert!(!shop.expect("olga", "deploys", 0, "prod\t1.0.0").await.out.contains("|name"));
+}
+
+const OVERLAYS: &str = "- files: ['apps/{service}/base/pod.yaml', 'apps/{service}/base/kustomization.yaml',
+    'apps/{service}/{environment}/patch.yaml', 'apps/{service}/{environment}/kustomization.yaml']";
+const OVERLAY: &str = "apps/cart/prod/kustomization.yaml";
+const WITH_PATCH: &str = "resources: [../base]\npatches: [{path: patch.yaml}]\n";
+
+fn pod(name: &str, image: &str) -> String {
+    format!("kind: Pod\nmetadata: {{name: {name}}}\nspec:\n  containers:\n  - name: cart\n    image: {image}\n")
+}
+
+/// Each environment has its tag in a patch.
+async fn patched() -> Shop {
+    let (base, patch) = (pod("cart", "r/cart:0.1.0"), pod("cart", "r/cart:VERSION"));
+    let files = [
+        ("apps/cart/base/pod.yaml", base.as_str()),
+        ("apps/cart/base/kustomization.yaml", "resources: [pod.yaml]\n"),
+        ("apps/cart/ENV/patch.yaml", patch.as_str()),
+        ("apps/cart/ENV/kustomization.yaml", WITH_PATCH),
+    ];
+    Shop::with_entries(OVERLAYS, &files).await
+}
+
+#[tokio::test]
+async fn an_open_batch_ends_only_for_a_commit_that_takes_its_effect_away() {
+    let shop = patched().await;
+    let forge = &shop.journey.forge;
+    for (version, more, code) in [("1.1.0", "namespace: shop", 0), ("1.2.0", "images: [{name: r/cart, newTag: 1.0.5}]", 1)] {
+        let opened = forge.merge_requests().len();
+        forge.set_pipeline(PipelinePlan::Hang);
+        let request = shop.send("olga", &format!("set cart --env prod {version}")).await;
+        let pipeline = muster_tests::deadline::until("a pipeline", async || forge.merge_requests().get(opened)?.pipeline.clone()).await;
+
+        shop.commit(&[(OVERLAY, &format!("{WITH_PATCH}{more}\n"))]).await;
+        if code == 0 {
+            shop.journey.sweep().await;
+            forge.end_pipeline(pipeline.id, PipelineStatus::Success);
+        }
+        shop.expect("olga", &format!("watch {request}"), code, if code == 0 { "" } else { "another file overrides it in prod" }).await;
+        assert_eq!(forge.merge_requests().len(), opened + 1);
+    }
+}
+
+#[tokio::test]
+async fn a_patch_that_its_kustomization_does_not_list_gets_no_version() {
+    let shop = patched().await;
+    shop.commit(&[(OVERLAY, "resources: [../base]\n# patches: [{path: patch.yaml}]\n")]).await;
+    let cause = "Kustomize ignores apps/cart/prod/patch.yaml";
+    shop.promote("olga", "cart --yes", 1, cause).await;
+    shop.expect("olga", "set cart --env prod 1.1.0 --wait", 1, cause).await;
+    assert!(!shop.expect("olga", "deploys", 0, cause).await.out.contains("1.0.0"));
+    shop.expect("olga", "set cart --env staging 2.1.0 --wait", 0, "").await;
+}
+
+#[tokio::test]
+async fn an_entry_matches_no_container_whose_image_a_patch_has_replaced() {
+    let shop = patched().await;
+    let base = ("apps/cart/base/kustomization.yaml", "resources: [pod.yaml]\nimages: [{name: r/cart, newName: m/cart}]\n");
+    let overlay = format!("{WITH_PATCH}images: [{{name: m/cart, newTag: 1.0.0}}]\n");
+    shop.commit(&[base, (OVERLAY, &overlay), ("apps/cart/prod/patch.yaml", &pod("cart", "r/cart"))]).await;
+    shop.expect("olga", "adopt -m read", 0, "").await;
+    let set = format!("set {OVERLAY} images[name=m/cart].newTag=1.1.0 --wait");
+    shop.expect("olga", &set, 1, "matches no image").await;
+
+    shop.commit(&[("apps/cart/prod/patch.yaml", "kind: Pod\nmetadata: {name: cart}\n")]).await;
+    shop.expect("olga", &set, 0, "").await;
+}
+
+#[tokio::test]
+async fn a_deploy_by_name_leaves_no_use_of_its_image_in_an_undeclared_file() {
+    let shop = patched().await;
+    let resources = ("apps/cart/base/kustomization.yaml", "resources: [pod.yaml, job.yaml]\n");
+    shop.commit(&[resources, ("apps/cart/base/job.yaml", &pod("job", "r/cart:0.1.0"))]).await;
+    let set = "set cart --env prod 1.1.0 --image r/cart --wait";
+    shop.expect("olga", set, 1, "apps/cart/base/job.yaml has the same image, and would keep its version").await;
+
+    shop.commit(&[("apps/cart/base/job.yaml", &pod("job", "r/tools:0.1.0"))]).await;
+    shop.expect("olga", set, 0, "").await;
+}
+
+#[tokio::test]
+async fn a_promotion_follows_a_waiting_change_that_adds_an_entry_over_a_patch() {
+    let shop = patched().await;
+    shop.expect("olga", "pause -m wait", 0, "").await;
+    shop.send("olga", &format!("set {OVERLAY} images[name=r/cart].newTag=1.1.0 --create")).await;
+    let promotion = shop.promotion("olga", "cart --rolled-back").await;
+
+    shop.expect("olga", "resume -m go", 0, "").await;
+    shop.expect("olga", &format!("watch {promotion}"), 0, "").await;
+    shop.expect("olga", "deploys", 0, &format!("prod\t2.0.0\t{OVERLAY}")).await;
 }

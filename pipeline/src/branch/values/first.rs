@@ -15,13 +15,13 @@ use model::request::ChangedPlace;
 use shared::StoreError;
 use shared::read::partitions::Partition;
 use shared::read::sweep::branches::RecentBatch;
-use shared::read::values::current::{self, RowId};
+use shared::read::values::current::{self, CurrentRow, RowId};
 use shared::read::values::{HISTORY_MAX, Present, layouts, rollbacks};
 use shared::store::Store;
 use shared::transactions::values::record_commits::RecordCommitsOutcome;
 use shared::transactions::values::record_found::{FoundCommit, RecordFound};
 
-use super::{ATTEMPTS, Pass, Recorder, Stored, known_files, layout, outrun};
+use super::{ATTEMPTS, Pass, Recorder, Stored, known_files, layout, outrun, underway};
 use crate::branch::next::PART_FILES;
 use crate::branch::stored::target_of;
 use crate::branch::{Moved, partitions_of, position};
@@ -156,10 +156,6 @@ impl Recorder<'_> {
         for path in wanted {
             let Some(text) = self.contents.text(head, &path) else { continue };
             let mut keys = deployed::keys_by_layout(&path, text, services.as_ref());
-            // A batch that is underway would not record its change of a key that it does not know.
-            for row in rows.iter().filter(|row| row.path == path && row.is_underway) {
-                keys.retain(|key| !ChangedPlace(Some(key)).key().starts_with(&row.key_name));
-            }
 
             // Most keys are known by their name, and a file can have thousands.
             let known: Vec<&Landed> = present.iter().filter(|known| known.path == path).collect();
@@ -171,7 +167,10 @@ impl Recorder<'_> {
             }
 
             let values = found(&places, &path, Some(text), &Vec::from_iter(&keys), &partition.settings.secrets);
-            let shown = keys.into_iter().zip(values).filter(|(_, value)| matches!(value, Kept::Value(_)));
+            let open: Vec<&CurrentRow> = rows.iter().filter(|row| row.path == path && row.is_underway).collect();
+            let may_be_merged = |row: &CurrentRow| !self.moved.is_complete || self.merged.contains(&row.batch_id);
+            let is_hidden = |key: &Edit, value: &Kept| open.iter().any(|row| underway::hides(row, key, value, may_be_merged(row)));
+            let shown = keys.into_iter().zip(values).filter(|(key, value)| matches!(value, Kept::Value(_)) && !is_hidden(key, value));
             let keys = shown.map(|(key, value)| (key, value.clone(), value)).collect();
             commits.push(FoundCommit { path, sha: head.to_owned(), old_sha: head.to_owned(), keys, ..FoundCommit::default() });
         }

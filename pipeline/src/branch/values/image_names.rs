@@ -1,6 +1,6 @@
 //! Reads from Git whether a commit has changed the name of an image with its tag. The history usually has only the tag.
 
-use edits::Edit;
+use edits::{Edit, Step};
 use model::decide::values::changed::{Landed, path_at};
 use model::decide::values::{Kept, found};
 use model::request::Change;
@@ -54,7 +54,11 @@ pub async fn record(relay: &Relay, partition: &Partition, head: &str, rollback: 
 
         let mut commits = Vec::new();
         for name in &names {
-            match versions.joint_changes(&tag, name).await? {
+            let mut joint = versions.joint_changes(&tag, name).await?;
+            if let Some(from) = written_in.inherited_from() {
+                joint = versions.of_override(joint, &tag, name, from).await?;
+            }
+            match joint {
                 JointChanges::Known(changes) => commits.extend(changes),
                 JointChanges::Unclear { commit } => return Ok(ImageNames::Unclear { key: ChangedPlace(Some(name)).key(), commit }),
             }
@@ -158,6 +162,20 @@ impl Versions<'_> {
         }
         changes.reverse();
         Ok(JointChanges::Known(changes))
+    }
+
+    /// A patch that overrides `image: shop:v1` must repeat the name, and a rollback cannot remove only that part of the text.
+    /// So the tag of the file `from` can return only if that file had the same name.
+    async fn of_override(&mut self, joint: JointChanges, tag: &Tag<'_>, name: &Edit, from: &str) -> ForgeResult<JointChanges> {
+        let is_part = matches!(name.at.last(), Some(Step::Key(key)) if key == edits::NAME);
+        let commit = match &joint {
+            JointChanges::Known(changes) if is_part && !changes.is_empty() => changes[changes.len() - 1].sha.clone(),
+            _ => return Ok(joint),
+        };
+
+        let inherited = self.value(tag.earlier, from, &Edit { document: None, ..name.clone() }).await?;
+        let is_same = inherited == self.value(tag.head, tag.path, name).await?;
+        Ok(if is_same { JointChanges::Known(Vec::new()) } else { JointChanges::Unclear { commit } })
     }
 
     async fn value(&mut self, commit: &str, path: &str, name: &Edit) -> ForgeResult<Kept> {

@@ -17,6 +17,7 @@ use super::{Recorder, outrun};
 use crate::charts::read_templates;
 use crate::contents::{at_paths, texts};
 use crate::forge::{At, ProjectRef};
+use crate::overlays::read_components;
 use crate::relay::EffectError;
 use crate::service_layouts::{self, LayoutFile, ServiceLayouts, StoredLayout};
 
@@ -93,12 +94,12 @@ impl Recorder<'_> {
 
         let earlier = service_layouts::outlines(store, &project.path, &project.target_branch).await?;
         if layout.is_some() {
-            for (chart, outline) in &earlier {
-                if outline.templates.as_ref().is_some_and(|templates| own.iter().any(|path| templates.rests_on(path))) {
-                    outlines.entry(chart.clone()).or_insert_with(|| Some(outline.clone()));
-                }
+            for (path, outline) in earlier.iter().filter(|(_, outline)| own.iter().any(|path| outline.rests_on(path))) {
+                outlines.entry(path.clone()).or_insert_with(|| Some(outline.clone()));
             }
         }
+        Box::pin(read_components(project.at(&*self.relay.forge, head), outlines.values_mut().flatten().collect())).await?;
+
         let exists = |path: &str| outlines.get(path).map_or_else(|| earlier.contains_key(path), Option::is_some);
         // The copy of a dependency is no chart of a service, unless the layout has its values.
         let is_copy = |chart: &str| {

@@ -205,7 +205,8 @@ impl Check<'_> {
                 None => rule_set.is_none() || rule.is_some_and(|rule| rule.has_path(path)),
             };
             let edits = change.edits();
-            let mut more = if change.is_rollback() { environments.of_rollback(edits) } else { environments.doubts(edits, &may_read) };
+            let mut more =
+                if change.is_rollback() { environments.of_rollback(edits, &may_read) } else { environments.doubts(edits, &may_read) };
             if doubts.iter().any(is_other_use) {
                 more.retain(|doubt| !is_other_use(doubt));
             }

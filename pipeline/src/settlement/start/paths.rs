@@ -18,9 +18,8 @@ pub(super) struct BasePaths {
 }
 
 impl BasePaths {
-    /// `None`: a wildcard matches at the root of the repository, which each commit changes.
-    pub fn of(places: &Places, members: &Members) -> Option<Self> {
-        let mut files: BTreeSet<String> = BTreeSet::new();
+    /// `None`: a wildcard matches at the root of the repository, which each commit changes. `files`: other ones that must stay.
+    pub fn of(places: &Places, members: &Members, mut files: BTreeSet<String>) -> Option<Self> {
         for (_, change) in members {
             files.extend(change.all_files().map(|file| file.path.clone()));
             files.extend(change.all_edits().chain(change.expects()).map(|file| file.path.clone()));

@@ -43,8 +43,8 @@ impl Planner<'_> {
             let words = format!("{place} is {} in {to}, and {from} has no such value", quoted(&gets, &copied.pair.to, self.files));
             plan.doubts.insert(if may_follow_chart(copied) {
                 Code::EmptyTag.because(format!(
-                    "{words}. Without a tag, Helm takes the appVersion of the chart, which Muster reads only if {SERVICES_FILE} \
-                     declares the chart's values.yaml"
+                    "{words}. Without a tag, Helm takes the appVersion of the chart, or another default. Muster knows that version only \
+                     if {SERVICES_FILE} declares the chart's values.yaml, and the templates take appVersion"
                 ))
             } else {
                 Code::StaysBehind.because(words)

@@ -1,6 +1,6 @@
 //! Sorts the versions of a service by their images and charts, and finds the one that a job means.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use edits::Step;
 use edits::images::KeyKind;
@@ -9,15 +9,17 @@ use model::decide::values::stages::is_in;
 use model::request::{ChangedPlace, FileEdit};
 
 use super::{Deploy, Unplanned};
+use crate::app_version::is_empty;
 use crate::file::Files;
 use crate::file_names;
 use crate::leaves::keys_of;
+use crate::preferred::overrides;
 use crate::promotion::files::read;
 use crate::promotion::names::{image_at, name_at};
 use crate::promotion::pairs::{Version, Writing};
 use crate::promotion::settings::is_setting;
 use crate::services::is_within;
-use crate::table::{Cell, Line};
+use crate::table::{Cell, Key, Line};
 use crate::versions::whole_value;
 
 /// All keys of one image or chart.
@@ -27,6 +29,8 @@ pub(super) struct Image<'d> {
     pub shown: String,
     /// Empty: only other environments have a key for it.
     pub versions: Vec<&'d Version>,
+    /// A shared file of a declared service that has this image too, but that the layout does not name.
+    pub undeclared: Option<String>,
 }
 
 impl Image<'_> {
@@ -47,6 +51,11 @@ pub(super) fn choose<'d>(deploy: &'d Deploy<'_>, files: &Files<'_>) -> Result<Im
     let mut images = all(deploy, files);
     if images.is_empty() {
         return Err(Unplanned::Absent);
+    }
+
+    if deploy.given.image.is_none() {
+        let unused = unused_overrides(deploy, &images, files);
+        images.retain(|image| image.versions.is_empty() || image.keys().any(|key| !unused.contains(&key)));
     }
 
     let mut names: Vec<String> = images.iter().map(|image| image.shown.clone()).collect();
@@ -70,6 +79,33 @@ pub(super) fn choose<'d>(deploy: &'d Deploy<'_>, files: &Files<'_>) -> Result<Im
         Some(only) if images.is_empty() && is_meant => Ok(only),
         _ => Err(Unplanned::Image(names)),
     }
+}
+
+/// The empty keys that the templates would prefer to another version of the service, such as `global.imageTag: ""`.
+fn unused_overrides(deploy: &Deploy<'_>, images: &[Image<'_>], files: &Files<'_>) -> BTreeSet<String> {
+    let chains = deploy.table.chains_by_file();
+    let places = || images.iter().flat_map(|image| &image.versions).map(|version| &version.pair.to);
+
+    let mut unused = BTreeSet::new();
+    for FileEdit { path, edit } in places() {
+        let preferred = chains.get(path.as_str()).into_iter().flatten().flat_map(|chain| overrides(deploy.table, chain, edit));
+        unused.extend(preferred.map(|other| edits::place(&other.at)));
+    }
+    for place in places().filter(|place| !read(place, files).is_ok_and(|value| is_empty(&value))) {
+        unused.remove(&ChangedPlace(Some(&place.edit)).key());
+    }
+    unused
+}
+
+/// The keys without an environment in the undeclared files of a declared service.
+pub(super) fn undeclared_keys<'d>(deploy: &Deploy<'d>) -> Vec<&'d Key> {
+    let table = deploy.table;
+    let lines = || table.lines.iter().filter(|line| line.is_version && is_within(&line.service, &deploy.name));
+    if lines().all(|line| line.part.is_none()) {
+        return Vec::new();
+    }
+    let cells = lines().filter(|line| line.part.is_none()).flat_map(|line| &line.cells);
+    cells.filter(|cell| cell.environment.is_none()).map(|cell| table.key(cell)).collect()
 }
 
 /// Without a layout, Muster may know `shop/redis`, but not the image of `shop` itself.
@@ -103,11 +139,18 @@ fn all<'d>(deploy: &'d Deploy<'_>, files: &Files<'_>) -> Vec<Image<'d>> {
         }
     }
 
+    let mut undeclared = BTreeMap::new();
+    for Key { path, place, .. } in undeclared_keys(deploy) {
+        let tag = place.clone().map(|edit| FileEdit { path: path.clone(), edit });
+        undeclared.extend(tag.and_then(|tag| Some((image_at(&tag, std::slice::from_ref(path), files)?, tag.path))));
+    }
+
     let is_readable = |name: &str| files.values().flatten().any(|file| (deploy.may_read)(file.path) && file.text.contains(name));
     let mut images = Vec::new();
     for ((name, _), (key, versions)) in by_name {
         images.push(Image {
             shown: if is_readable(&name) { name.clone() } else { key.replace(&format!("={name}]"), "=*]") },
+            undeclared: undeclared.get(&name).cloned(),
             name,
             versions,
         });
@@ -156,5 +199,5 @@ fn name_of(version: &Version, files: &Files<'_>) -> String {
         [.., Step::Item(pairs), Step::Key(_)] => pairs.get("name").and_then(|name| name.as_str()).map(str::to_owned),
         _ => None,
     };
-    named.or(of_item).unwrap_or_else(|| ChangedPlace(Some(&version.pair.to.edit)).key())
+    named.filter(|name| !name.is_empty()).or(of_item).unwrap_or_else(|| ChangedPlace(Some(&version.pair.to.edit)).key())
 }

@@ -1,5 +1,6 @@
 //! Why a deploy by name is refused. A job may usually read only one file of its service, so the sentence depends on its reader.
 
+use model::paths::SERVICES_FILE;
 use model::request::{ChangedPlace, FileEdit};
 
 use crate::table::{Flaw, shown_path};
@@ -18,6 +19,8 @@ pub(super) enum Obstacle {
     },
     /// Only other environments have a key for the image. The reader may know this name of it.
     NoKey(String),
+    /// This undeclared file has the image too.
+    StaysBehind(String),
     Pinned(Box<FileEdit>),
     NeedsTag(Box<FileEdit>),
     /// Without a layout, Muster cannot override the digest of this shared file.
@@ -45,6 +48,9 @@ impl Obstacle {
                 format!("{environment} has no file of its own; add {} by a commit", shown_path(&path, may_read))
             }
             Self::NoKey(image) => format!("no file of {environment} has {image}; add that key by a commit"),
+            Self::StaysBehind(path) => {
+                format!("{} has the same image, and would keep its version; list it in {SERVICES_FILE}", shown_path(&path, may_read))
+            }
             Self::Pinned(place) => {
                 format!("{} pins a digest, so a new tag alone would not change the image; give the version as TAG@DIGEST", named(&place))
             }

@@ -11,6 +11,7 @@ use model::paths::{SERVICES_FILE, included, is_allowed};
 use pipeline::charts::read_templates;
 use pipeline::contents::{at_paths, texts};
 use pipeline::forge::{At, Depth, ForgeError, ForgeResult};
+use pipeline::overlays::read_components;
 use pipeline::service_layouts::{self, LayoutFile};
 use shared::store::Store;
 
@@ -42,13 +43,14 @@ pub(super) async fn table(store: &Store, at: At<'_>, reach: &Reach<'_>) -> Answe
     Ok((table, problem))
 }
 
-/// The templates of that commit say what an empty tag has meant.
+/// The templates and the components of that commit say what a tag has meant.
 pub(super) async fn hide_unsure(store: &Store, at: At<'_>, table: &mut Table) -> Answered<()> {
-    let charts = table.followed_charts();
+    let charts = table.charts();
     if !charts.is_empty() {
         let stored = service_layouts::outlines(store, &at.project.path, &at.project.target_branch).await?;
         table.known.set_templates(read_templates(at, &charts, &stored).await.map_err(|error| unread(error.into()))?);
     }
+    read_components(at, table.known.outlines.values_mut().collect()).await.map_err(|error| unread(error.into()))?;
     table.hide_unsure();
     Ok(())
 }
