@@ -28,6 +28,8 @@ async fn offboard_removes_recorded_and_unrecorded_entries_in_one_commit() {
     }
     journey.forge.set_pipeline(PipelinePlan::pass(Duration::ZERO));
     journey.world.admitted(grant("kim", "waiting")).await;
+    // The first read after the end of a batch stores its time, whoever makes it.
+    crate::sweep::branches::follow(&journey).await;
 
     let before = journey.world.snapshot().await;
     let commits = journey.forge.merge_requests().len();
