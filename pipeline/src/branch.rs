@@ -5,6 +5,7 @@
 
 mod accesses;
 mod changed;
+mod commit_list;
 mod failing_files;
 mod file;
 mod heads;

@@ -247,7 +247,7 @@ pub trait Forge: Send + Sync {
     /// Whether the account of our token has opened the merge request. Unlike the author of a commit, nobody else can claim that.
     async fn has_opened(&self, project: &ProjectRef, iid: u64) -> ForgeResult<bool>;
 
-    /// What was merged into the target branch since this time, and perhaps before. It reads [`LISTED_COMMITS_MAX`] merge requests at most.
+    /// What was merged into the target branch since this time, and perhaps before.
     async fn merged_since(&self, project: &ProjectRef, since: Moment) -> ForgeResult<Vec<MergedBranch>>;
 
     /// A text that changes when a person reviews, changes or ends the merge request; one call. `None`: only a full look can tell.

@@ -6,7 +6,6 @@ from helm_judge.demo import Demo, call, wait_for
 
 
 def has_no_request(status: Any) -> bool:
-    """One answer is not enough: a batch can fail after the server has counted the waiting requests, and before it reads the batch."""
     return not status["waiting"] and not status["active_batch"]
 
 
@@ -40,14 +39,14 @@ class Pipelines:
 
     def land(self, partition: str, bad_files: set[str]) -> bool:
         """Ends all requests of the partition. A pipeline fails if its batch edits a bad file. Returns whether there was a request."""
-        if has_no_request(self.status(partition)) and has_no_request(self.status(partition)):
+        if has_no_request(self.status(partition)):
             return False
 
         def is_idle() -> bool:
             status = self.with_round(partition)
             if status["active_batch"]:
                 self.end_pipeline(status["active_batch"], bad_files)
-            return has_no_request(status) and has_no_request(self.status(partition))
+            return has_no_request(status)
 
         self.demo.order("resume", partition=partition)
         # A hold that has arrived meanwhile gets its chance to stop the open batch.

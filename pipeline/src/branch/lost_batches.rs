@@ -18,6 +18,7 @@ use shared::store::Store;
 use shared::transactions::command::Command;
 use shared::transactions::operate::pause::{Pause, Rounds};
 
+use super::commit_list::CommitList;
 use super::{Moved, partitions_of};
 use crate::forge::trailer::token_of;
 use crate::forge::{Commit, ProjectRef};
@@ -50,18 +51,8 @@ pub fn has_paused(partition: &Partition) -> bool {
 pub async fn list(relay: &Relay, partition: &Partition) -> Result<Vec<LostBatch>, EffectError> {
     let store = &relay.store;
     let project = ProjectRef::of(&partition.settings);
-    let position = branches::position(store, &project.path, &project.target_branch).await?;
-    let mut start = position.and_then(|position| if has_paused(partition) { position.lost_after } else { position.head_sha });
-    if start.is_none() {
-        start = first_start(store, &project).await?;
-    }
-    let Some(start) = start else { return Ok(Vec::new()) };
-    let head = relay.forge.target_head(&project).await?;
-    if head == start {
-        return Ok(Vec::new());
-    }
-    let commits = relay.forge.commits_between(&project, &start, &head).await?;
-    let squashed = without_trailer(relay, &project, commits.iter().collect(), Moment::EPOCH).await?;
+    let (commits, since) = new_commits(relay, partition).await?;
+    let squashed = without_trailer(relay, &project, commits.iter().collect(), since).await?;
     let lost = among(store, &commits, &squashed).await?;
     // An operator has resumed the partition.
     if let Some(newest) = lost.first()
@@ -71,6 +62,28 @@ pub async fn list(relay: &Relay, partition: &Partition) -> Result<Vec<LostBatch>
         return Ok(Vec::new());
     }
     Ok(lost)
+}
+
+/// The commits after the backup if the partition is paused for lost batches, or else after the position; the newest first.
+/// They came after the returned time. The forge lists them, because the database keeps only the newest commits of a branch.
+pub(super) async fn new_commits(relay: &Relay, partition: &Partition) -> Result<(Vec<Commit>, Moment), EffectError> {
+    let project = ProjectRef::of(&partition.settings);
+    let (mut start, mut since) = match branches::position(&relay.store, &project.path, &project.target_branch).await? {
+        Some(position) if has_paused(partition) && position.lost_after.is_some() => (position.lost_after, Moment::EPOCH),
+        Some(position) => (position.head_sha, position.read_at),
+        None => (None, Moment::EPOCH),
+    };
+    if start.is_none() {
+        start = first_start(&relay.store, &project).await?;
+        since = Moment::EPOCH;
+    }
+    let Some(start) = start else { return Ok((Vec::new(), since)) };
+
+    let head = relay.forge.target_head(&project).await?;
+    if head == start {
+        return Ok((Vec::new(), since));
+    }
+    Ok((CommitList::with_lost(relay, &project, &start, since, &head).await?.commits, since))
 }
 
 /// A person's squash can drop the trailer, so only the forge knows which branch such a commit has merged. The commits came after `read_at`.

@@ -2,12 +2,10 @@
 
 use model::ids::OperationId;
 use model::moment::Moment;
-use shared::StoreError;
 use shared::read::access::comparisons;
 use shared::read::access::recorded::{self, Recorded};
 use shared::read::partitions::Partition;
-use shared::read::sweep::{branches, unread};
-use shared::store::Store;
+use shared::read::sweep::unread;
 use shared::transactions::access::adopt::{AccessState, Present};
 use shared::transactions::access::by_hand::{Committed, HandEdit};
 use shared::transactions::command::Command;
@@ -20,16 +18,12 @@ use crate::relay::{EffectError, Relay};
 /// The commits since the backup, the oldest first.
 ///
 /// # Errors
-/// The database did not answer.
-pub async fn of_commits(store: &Store, partition: &Partition) -> Result<Vec<(String, Gaps)>, StoreError> {
-    let (project, branch) = (&partition.settings.project, &partition.settings.target_branch);
-    let Some(start) = branches::position(store, project, branch).await?.and_then(|position| position.lost_after) else {
-        return Ok(Vec::new());
-    };
+/// If the database or the forge does not answer.
+pub async fn of_commits(relay: &Relay, partition: &Partition) -> Result<Vec<(String, Gaps)>, EffectError> {
     let mut all = Vec::new();
-    for (commit, _) in branches::commits_after(store, project, branch, &start).await?.into_iter().rev() {
-        let gaps = Gaps::of_commit(store, &commit).await?;
-        all.push((commit, gaps));
+    for commit in super::lost_batches::new_commits(relay, partition).await?.0.into_iter().rev() {
+        let gaps = Gaps::of_commit(&relay.store, &commit.id).await?;
+        all.push((commit.id, gaps));
     }
     Ok(all)
 }
@@ -38,9 +32,13 @@ pub async fn of_commits(store: &Store, partition: &Partition) -> Result<Vec<(Str
 ///
 /// # Errors
 /// If the database or the forge does not answer.
-pub async fn set_postponed_expiries(relay: &Relay, partition: &Partition, command: &Command) -> Result<Vec<Recorded>, EffectError> {
+pub async fn set_postponed_expiries(
+    relay: &Relay,
+    partition: &Partition,
+    all: &[(String, Gaps)],
+    command: &Command,
+) -> Result<Vec<Recorded>, EffectError> {
     let store = &relay.store;
-    let all = of_commits(store, partition).await?;
     let postponed: Vec<&UnappliedExpiry> =
         all.iter().flat_map(|(_, gaps)| gaps.expiries.iter().filter(move |expiry| gaps.is_postponed(expiry))).collect();
     if postponed.is_empty() {

@@ -14,12 +14,13 @@ use shared::transactions::sweep::advance_branch::AdvanceBranch;
 use shared::transactions::sweep::note_branch::BranchNote;
 use shared::transactions::values::record_lost;
 
+use super::commit_list::CommitList;
 use super::left::Found;
 use super::lost_batches::LostTokens;
 use super::notes::Evidence;
 use super::stored::{note, position};
 use super::{Moved, late_merges, lost_batches, lost_commits, own, rewrites, values};
-use crate::forge::{Commit, ForgeError, ForgeResult, LISTED_COMMITS_MAX, ProjectRef};
+use crate::forge::{ForgeError, ProjectRef};
 use crate::relay::{EffectError, Relay};
 
 /// A read begins again if another process has moved the position to another head.
@@ -42,35 +43,6 @@ pub(super) struct Read {
     pub asked_at: Moment,
     /// The new commits.
     pub list: Option<CommitList>,
-}
-
-/// The commits after `start` up to `head`, the newest first. Empty if the forge has not given them.
-pub(super) struct CommitList {
-    pub start: String,
-    pub head: String,
-    commits: Vec<Commit>,
-}
-
-impl CommitList {
-    pub async fn read(relay: &Relay, project: &ProjectRef, start: &str, head: &str) -> ForgeResult<Self> {
-        let forge = &relay.forge;
-        let commits = match forge.commits_between(project, start, head).await {
-            // A replica of the forge can answer with an old head. That is no force-push.
-            Ok(commits) if commits.is_empty() && forge.is_on_target(project, start).await? => {
-                return Err(ForgeError::Busy { detail: format!("it gave the old head {head}") });
-            }
-            Ok(commits) => commits,
-            // A force-push has removed the start. Some forges answer that with a server error.
-            Err(_) if !forge.is_on_target(project, start).await? => Vec::new(),
-            Err(error) => return Err(error),
-        };
-        Ok(Self { start: start.to_owned(), head: head.to_owned(), commits })
-    }
-
-    pub fn fill(&self, moved: &mut Moved<'_>) {
-        moved.commits.clone_from(&self.commits);
-        moved.is_complete = moved.from.is_some() && moved.contains(&self.start) && self.commits.len() < LISTED_COMMITS_MAX;
-    }
 }
 
 /// Its fields are read before the forge is asked, so the head is newer than all of them.
@@ -165,9 +137,8 @@ impl<'r> Reading<'r> {
         }
         Box::pin(values::first::drop_renamed(&relay.store, project, from, &self.recent)).await?;
 
-        let has_ended_batch = self.recent.iter().any(|batch| batch.ended_at >= Some(position.read_at));
         let has_failed = position.failures > 0 || position.failing_since.is_some();
-        let is_at_rest = from == Some(head) && !has_failed && !has_ended_batch;
+        let is_at_rest = from == Some(head) && !has_failed && !self.has_batch_to_follow().await?;
         if is_at_rest && occasion == Occasion::Other {
             return Ok(true);
         }
@@ -192,19 +163,29 @@ impl<'r> Reading<'r> {
         Ok(relay.store.run(&transaction).await?)
     }
 
+    /// Whether a batch that has ended since the last read leaves work, although the branch has not moved.
+    async fn has_batch_to_follow(&self) -> Result<bool, StoreError> {
+        for batch in self.recent.iter().filter(|batch| batch.ended_at >= Some(self.position.read_at)) {
+            if batch.merge_sha.is_some() || !values::underway::files_of_failed(&self.relay.store, batch.id).await?.is_empty() {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
     fn may_go_past(&self, error: &ForgeError) -> bool {
         self.position.failures >= FAILURES_MAX && may_last(error)
     }
 
     async fn list_commits(&mut self, moved: &mut Moved<'_>, start: &str) -> Result<(), EffectError> {
-        let list = match CommitList::read(self.relay, self.project, start, moved.head).await {
-            Err(error) if self.may_go_past(&error) && !self.may_hide_lost_batches(moved).await? => {
+        let list = match CommitList::with_lost(self.relay, self.project, start, self.new_since(moved), moved.head).await {
+            Err(EffectError::Forge(error)) if self.may_go_past(&error) && !self.may_hide_lost_batches(moved).await? => {
                 self.omitted.push(format!("the list of commits ({error})"));
-                CommitList { start: start.to_owned(), head: moved.head.to_owned(), commits: Vec::new() }
+                CommitList::empty(start, moved.head)
             }
             list => list?,
         };
-        if moved.from.is_some() && list.commits.len() >= LISTED_COMMITS_MAX {
+        if moved.from.is_some() && list.is_cut {
             self.omitted.push(format!("all but the newest {} commits", list.commits.len()));
         }
 

@@ -8,9 +8,10 @@ use shared::read::sweep::branches::Position;
 use shared::read::sweep::unread::{self, Unread, Work, WorkKind};
 use shared::transactions::sweep::note_work::{NoteWork, WorkNote};
 
+use super::commit_list::CommitList;
 use super::moves::{Needed, carry_left_holds};
 use super::next::{self, FileRows, Goal, Run, is_unlisted, may_move};
-use super::read::{self, CommitList, Occasion};
+use super::read::{self, Occasion};
 use super::{Moved, accesses, own, places_of, position};
 use crate::forge::{FileDifference, ForgeError, ProjectRef, SpareCalls};
 use crate::relay::{EffectError, Relay};

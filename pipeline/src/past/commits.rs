@@ -46,6 +46,23 @@ impl<'c> Commits<'c> {
         reached
     }
 
+    /// The listed ancestors of `tip`. Each commit comes before its parents.
+    pub fn newest_first(&self, tip: &'c str) -> Vec<&'c Commit> {
+        let mut oldest_first = Vec::new();
+        let mut seen = BTreeSet::new();
+        let mut open = vec![tip];
+        while let Some(&id) = open.last() {
+            seen.insert(id);
+            if let Some(parent) = self.parents(id).find(|parent| !seen.contains(parent)) {
+                open.push(parent);
+            } else {
+                open.pop();
+                oldest_first.extend(self.get(id));
+            }
+        }
+        oldest_first.into_iter().rev().collect()
+    }
+
     /// For each position of a line, which begins with its newest commit. The last commit brings only itself.
     pub fn brought_by(&self, line: &[&'c str]) -> Vec<Brought<'c>> {
         let end = line.len().saturating_sub(1);

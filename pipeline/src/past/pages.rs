@@ -46,6 +46,14 @@ impl Pages {
         }
     }
 
+    /// Reads a list that the forge has cut to its end, the newest commit first. The head must contain `since`.
+    pub async fn completed(cut: Vec<Commit>, head: At<'_>, since: &str) -> ForgeResult<Vec<Commit>> {
+        let mut pages = Self::default();
+        pages.add(cut);
+        let all = pages.walk(head, since, usize::MAX, false).await?.unwrap_or_default();
+        Ok(Commits::of(&all).newest_first(head.commit).into_iter().cloned().collect())
+    }
+
     /// The newest commits of `removed` that the head does not contain.
     pub async fn removed(&mut self, head: At<'_>, removed: &str, gives_up: bool) -> ForgeResult<Option<Vec<Commit>>> {
         let tip = At { commit: removed, ..head };

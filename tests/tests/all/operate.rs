@@ -2,6 +2,7 @@
 
 mod audit_sql;
 pub mod ops;
+mod status;
 
 pub mod costly {
     pub mod restores;

@@ -5,7 +5,7 @@ use serde::Deserialize;
 
 use super::repository::{Repository, parsed};
 use super::wire::{Pull, User};
-use crate::forge::{ForgeResult, LISTED_COMMITS_MAX, MergedBranch};
+use crate::forge::{ForgeResult, MergedBranch};
 
 /// Gitea asks Git about each listed pull request, so a long page is slow.
 const PAGE_SIZE: usize = 10;
@@ -20,7 +20,7 @@ impl Repository<'_> {
         let size = self.gitea.page_size().await?.clamp(1, PAGE_SIZE);
         let is_old = |pull: &Pull| pull.updated_at.as_deref().and_then(|time| Moment::parse(time).ok()).is_some_and(|time| time < since);
         let mut merged = Vec::new();
-        for page in 1..=LISTED_COMMITS_MAX / size {
+        for page in 1_u32.. {
             let route = format!("pulls?state=closed&sort=recentupdate&limit={size}&page={page}");
             // Forgejo lists a pull request that it cannot load as null.
             let pulls: Option<Option<Vec<Option<Pull>>>> = self.find("list closed pull requests", &route).await?;

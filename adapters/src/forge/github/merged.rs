@@ -6,7 +6,7 @@ use serde_json::json;
 
 use super::calls::Page;
 use super::repository::Repository;
-use crate::forge::{ForgeResult, LISTED_COMMITS_MAX, MergedBranch};
+use crate::forge::{ForgeResult, MergedBranch};
 
 const MERGED: &str = "query Merged($owner: String!, $name: String!, $base: String!, $after: String) { \
     repository(owner: $owner, name: $name) { \
@@ -30,7 +30,7 @@ impl Repository<'_> {
     pub async fn merged_since(&self, since: Moment) -> ForgeResult<Vec<MergedBranch>> {
         let mut variables = json!({ "base": self.project.target_branch });
         let mut merged = Vec::new();
-        for _ in 0..LISTED_COMMITS_MAX / 100 {
+        loop {
             let page: Page<Merged> =
                 self.query("list merged pull requests", MERGED, variables.clone()).await?.take("/repository/pullRequests")?;
             variables["after"] = json!(page.next());

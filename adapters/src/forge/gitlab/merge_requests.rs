@@ -13,8 +13,8 @@ use super::route::with_query;
 use super::wire::{MergeRequest, User};
 use crate::forge::optional::{accepted, leave_out, optional};
 use crate::forge::{
-    ForgeError, ForgeResult, LISTED_COMMITS_MAX, MergeRequestPlan, MergeRequestRef, Mergeability, MergedBranch, MrFacts, MrState,
-    OpenMergeRequest, PipelineState,
+    ForgeError, ForgeResult, MergeRequestPlan, MergeRequestRef, Mergeability, MergedBranch, MrFacts, MrState, OpenMergeRequest,
+    PipelineState,
 };
 
 /// Pages of 100 open merge requests that are read, at most.
@@ -109,10 +109,11 @@ impl Repository<'_> {
         let query = [("state", "merged"), ("target_branch", target), ("updated_after", since.as_str()), ("per_page", "100")];
         let mut route = with_query("merge_requests", &query);
         let mut merged = Vec::new();
-        for _ in 0..LISTED_COMMITS_MAX / 100 {
+        loop {
             let reply = self.get("list merged merge requests", &route).await?;
             for found in self.required::<Vec<MergeRequest>>(&reply, "merge requests")? {
-                let commit = [found.merge_commit_sha, found.squash_commit_sha].into_iter().flatten().find(|id| !id.is_empty());
+                // A fast-forward makes no commit, so the head of the merge request has landed.
+                let commit = [found.merge_commit_sha, found.squash_commit_sha, found.sha].into_iter().flatten().find(|id| !id.is_empty());
                 merged.extend(commit.map(|commit| MergedBranch { name: found.source_branch, commit }));
             }
             let Some(next) = reply.next_page else { break };

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use model::ids::OperationId;
 use model::state::HandChange;
-use pipeline::branch::lost_gaps;
 use shared::StoreError;
 use shared::read::access::recorded;
 use shared::read::marks;
@@ -16,13 +15,12 @@ use shared::transactions::values::record_lost::{Gaps, PostponedAccess, Unapplied
 const NAMED_MAX: usize = 200;
 const HOLDS_CURE: &str = "`muster holds` shows the holds in force; set a missing one again, and run the newest deploy job";
 
-pub(crate) async fn in_words(store: &Store, partition: &Partition) -> Result<Vec<String>, StoreError> {
-    let all = lost_gaps::of_commits(store, partition).await?;
+pub(crate) async fn in_words(store: &Store, partition: &Partition, all: &[(String, Gaps)]) -> Result<Vec<String>, StoreError> {
     let commits: Vec<String> = all.iter().map(|(commit, _)| commit.clone()).collect();
 
     let mut sentences = without_trailers(store, partition, &commits).await?;
     let mut named = BTreeSet::new();
-    for (commit, gaps) in &all {
+    for (commit, gaps) in all {
         sentences.extend(gaps_in_words(commit, gaps));
         for hold in gaps.passed_holds.iter().filter(|hold| named.insert(*hold)) {
             sentences.extend(passed_hold(store, commit, hold).await?);

@@ -146,7 +146,8 @@ async fn record_lost_commits(relay: &Relay, partition: &Partition, command: &Com
     };
     branch::head(relay, &ProjectRef::of(&partition.settings)).await.map_err(unfinished)?;
 
-    if let Some(access) = lost_gaps::set_postponed_expiries(relay, partition, command).await.map_err(unfinished)?.first() {
+    let gaps = lost_gaps::of_commits(relay, partition).await.map_err(unfinished)?;
+    if let Some(access) = lost_gaps::set_postponed_expiries(relay, partition, &gaps, command).await.map_err(unfinished)?.first() {
         let row = &access.row;
         return Err(Halt::refused(format!(
             "Muster must first set the lost expiry of {} on {}, and another request for this access has not ended. \
@@ -154,7 +155,7 @@ async fn record_lost_commits(relay: &Relay, partition: &Partition, command: &Com
             row.subject_id, row.target_key, row.last_request
         )));
     }
-    Ok(unrestored::in_words(&relay.store, partition).await?)
+    Ok(unrestored::in_words(&relay.store, partition, &gaps).await?)
 }
 
 fn is_paused(partition: &Partition) -> bool {

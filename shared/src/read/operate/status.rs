@@ -34,10 +34,18 @@ macro_rules! active_batch {
 
 pub(super) use active_batch;
 
-/// Reads only the waiting set, not the rows that were claimed before.
-const COUNT_WAITING_ROWS: &str = "/* status.count_waiting_rows */ \
-    SELECT partition_key, COUNT(*), GREATEST(0, TIMESTAMPDIFF(SECOND, MIN(created_at), CURRENT_TIMESTAMP(6))) \
-    FROM merge_batch_request FORCE INDEX (idx_batch) WHERE batch_id IS NULL GROUP BY partition_key";
+/// One statement reads the waiting requests and the active batch, because a claim or a failure moves requests between them.
+/// It reads only the waiting set, not the rows that were claimed before.
+const READ_QUEUES: &str = sql!(
+    "/* status.read_queues */ SELECT settings.partition_key, COALESCE(waiting.requests, 0), waiting.age_s, batch.id IS NOT NULL, ",
+    active_batch!(),
+    " FROM merge_partition settings \
+    LEFT JOIN (SELECT partition_key, COUNT(*) AS requests, \
+            GREATEST(0, TIMESTAMPDIFF(SECOND, MIN(created_at), CURRENT_TIMESTAMP(6))) AS age_s \
+        FROM merge_batch_request FORCE INDEX (idx_batch) WHERE batch_id IS NULL GROUP BY partition_key) waiting \
+        ON waiting.partition_key = settings.partition_key \
+    LEFT JOIN merge_batch batch FORCE INDEX (uk_active_slot) ON batch.partition_key = settings.partition_key AND batch.active_slot = 1"
+);
 
 /// Finds revokes by their accesses, because few of the waiting and failed requests are revokes.
 const COUNT_OPEN_REVOKES: &str = sql!(
@@ -46,12 +54,6 @@ const COUNT_OPEN_REVOKES: &str = sql!(
     FROM binding b FORCE INDEX (idx_status_expires) STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = b.operation_id \
     WHERE b.status IN ({AccessStatus::Revoking}, {AccessStatus::Failed}) AND o.action = {Action::Revoke} \
         AND o.status IN ({OperationStatus::Waiting}, {OperationStatus::Failed}) GROUP BY o.partition_key, o.status"
-);
-
-const READ_ACTIVE_BATCHES: &str = sql!(
-    "/* status.read_active_batches */ SELECT batch.partition_key, ",
-    active_batch!(),
-    " FROM merge_batch batch FORCE INDEX (idx_status_updated) WHERE batch.status IN ({BatchStatus::Running}, {BatchStatus::Blocked})"
 );
 
 const COUNT_UNDELIVERED_EFFECTS: &str = "/* status.count_undelivered_effects */ \
@@ -70,13 +72,18 @@ const COUNT_GIVEN_UP_EFFECTS: &str = sql!(
             WHERE d.batch_id = g.batch_id AND d.kind = g.kind AND d.delivered_at >= g.given_up_at))"
 );
 
-/// The state of every partition and of the outbox. Several statements read it, so its parts may differ by moments.
+/// The requests of a partition that wait or are in its batch, at one moment.
+#[derive(Default)]
+struct Queue {
+    waiting: u64,
+    oldest_waiting_age_s: Option<u64>,
+    active_batch: Option<ActiveBatch>,
+}
+
+/// The state of every partition and of the outbox.
 pub async fn status(store: &Store) -> Result<StatusView, StoreError> {
-    let waiting = store.rows::<(String, u64, u64)>(COUNT_WAITING_ROWS, ()).await?;
-    let mut waiting: BTreeMap<String, (u64, u64)> =
-        waiting.into_iter().map(|(partition, rows, age_s)| (partition, (rows, age_s))).collect();
+    let mut queues = queues(store).await?;
     let mut revokes = open_revokes(store).await?;
-    let mut active = active_batches(store).await?;
     let backlogs = backlogs(store).await?;
     let mut failed = failed_pipelines(store).await?;
 
@@ -84,10 +91,10 @@ pub async fn status(store: &Store) -> Result<StatusView, StoreError> {
     for stored in partitions::partitions(store).await? {
         let gate = gate(&stored, Trigger::Scheduled)?;
         let key = stored.key.to_string();
-        let waiting = waiting.remove(&key);
+        let Queue { waiting, oldest_waiting_age_s, active_batch } = queues.remove(&key).unwrap_or_default();
         let revokes = revokes.remove(&key).unwrap_or_default();
 
-        let oldest_s = waiting.map_or(0, |(_, age_s)| age_s);
+        let oldest_s = oldest_waiting_age_s.unwrap_or(0);
         let of_all_s = if gate.frozen.is_some() { 0 } else { stored.settings.freeze.open_s(stored.read_at_s, oldest_s)? };
         // The age of a revoke includes earlier attempts, so it may exceed the present wait.
         let longest_wait_s = of_all_s.max(revokes.oldest_waiting_age_s.unwrap_or(0).min(oldest_s));
@@ -95,11 +102,11 @@ pub async fn status(store: &Store) -> Result<StatusView, StoreError> {
         partitions.push(PartitionStatus {
             project: stored.settings.project,
             target_branch: stored.settings.target_branch,
-            waiting: waiting.map_or(0, |(rows, _)| rows),
-            oldest_waiting_age_s: waiting.map(|(_, age_s)| age_s),
+            waiting,
+            oldest_waiting_age_s,
             revokes,
             not_applied: backlogs.iter().find(|backlog| backlog.partition_key == stored.key).map(Backlog::view),
-            active_batch: active.remove(&key),
+            active_batch,
             paused: gate.paused,
             frozen: gate.frozen,
             failed_pipelines: failed.remove(&stored.key),
@@ -114,8 +121,7 @@ pub async fn status(store: &Store) -> Result<StatusView, StoreError> {
 
 /// How many requests wait in a partition, as [`status`] counts them.
 pub async fn waiting_in(store: &Store, partition: &str) -> Result<usize, StoreError> {
-    let all = store.rows::<(String, u64, u64)>(COUNT_WAITING_ROWS, ()).await?;
-    Ok(all.into_iter().find(|(key, ..)| key == partition).map_or(0, |(_, rows, _)| rows as usize))
+    Ok(queues(store).await?.get(partition).map_or(0, |queue| queue.waiting as usize))
 }
 
 async fn open_revokes(store: &Store) -> Result<BTreeMap<String, Revokes>, StoreError> {
@@ -133,15 +139,20 @@ async fn open_revokes(store: &Store) -> Result<BTreeMap<String, Revokes>, StoreE
     Ok(all)
 }
 
-async fn active_batches(store: &Store) -> Result<BTreeMap<String, ActiveBatch>, StoreError> {
-    let rows = store.rows::<(String, String, Option<String>)>(READ_ACTIVE_BATCHES, ()).await?;
-    rows.into_iter().map(|(partition, batch, merge_request)| Ok((partition, active_batch_from(&batch, merge_request)?))).collect()
+async fn queues(store: &Store) -> Result<BTreeMap<String, Queue>, StoreError> {
+    let mut all = BTreeMap::new();
+    let rows = store.rows::<(String, u64, Option<u64>, bool, String, Option<String>)>(READ_QUEUES, ()).await?;
+    for (partition, waiting, oldest_waiting_age_s, has_batch, batch, merge_request) in rows {
+        let active_batch = if has_batch { Some(active_batch_from(&batch, merge_request)?) } else { None };
+        all.insert(partition, Queue { waiting, oldest_waiting_age_s, active_batch });
+    }
+    Ok(all)
 }
 
 pub(super) fn active_batch_from(batch: &str, merge_request: Option<String>) -> Result<ActiveBatch, StoreError> {
-    let batch: ActiveBatch = from_json("status.read_active_batches", batch)?;
+    let batch: ActiveBatch = from_json("status.read_queues", batch)?;
     let explanation = codes::sentence(batch.cause()).map(str::to_owned);
-    Ok(ActiveBatch { merge_request: from_optional_json("status.read_active_batches", merge_request)?, explanation, ..batch })
+    Ok(ActiveBatch { merge_request: from_optional_json("status.read_queues", merge_request)?, explanation, ..batch })
 }
 
 async fn outbox(store: &Store) -> Result<OutboxStatus, StoreError> {

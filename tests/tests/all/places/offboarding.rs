@@ -28,8 +28,6 @@ async fn offboard_removes_recorded_and_unrecorded_entries_in_one_commit() {
     }
     journey.forge.set_pipeline(PipelinePlan::pass(Duration::ZERO));
     journey.world.admitted(grant("kim", "waiting")).await;
-    // After a batch has ended, the next read of the branch stores its time. The dry run must not be that read.
-    crate::sweep::branches::follow(&journey).await;
 
     let before = journey.world.snapshot().await;
     let commits = journey.forge.merge_requests().len();

@@ -104,6 +104,24 @@ async fn a_withdrawn_revoke_does_not_take_a_lost_expiry_with_it() {
 }
 
 #[tokio::test]
+async fn a_lost_expiry_that_waits_for_a_request_is_found_behind_more_commits_than_the_database_keeps() {
+    let journey = team().await;
+    let copy = backup(&journey.world).await;
+    land(&journey, admin_for_a_time("omar")).await;
+    forge::add_empty_commits(journey.forge.repository(), "main^0", 1_050);
+    let open = copy.admitted(revoke("omar", "core")).await;
+
+    let journey = restore(journey, copy).await;
+    let refused = order(&journey, "resume", json!({ "partition": "default" })).await;
+    assert!(refused["outcome"] == "refused" && refused.to_string().contains(&format!("muster withdraw {open}")), "{refused}");
+
+    let withdraw = Withdraw { operation: open, actor: Principal::muster(), ending: WaitingEnd::Withdrawn };
+    let _ = journey.world.run(&withdraw).await;
+    resume(&journey).await;
+    assert_eq!(expiry_of(&journey, "omar").await, Moment::parse(END).ok());
+}
+
+#[tokio::test]
 async fn lost_grants_expire_and_the_past_has_them_from_their_commits() {
     let journey = team().await;
     journey.sweep().await;

@@ -64,6 +64,22 @@ async fn a_lost_rollback_holds_its_key_and_the_history_has_the_version_between()
 }
 
 #[tokio::test]
+async fn a_lost_hold_behind_more_commits_than_a_list_has_is_in_force() {
+    let (journey, copy) = with_backup().await;
+    let rollback = land(&journey, hold(&[("tag", "v40")])).await;
+    forge::add_empty_commits(journey.forge.repository(), "main^0", 1_150);
+
+    let journey = with_database(journey, copy).0;
+    assert_eq!(lost(&journey).await.len(), 1, "the doctor names it before the first read");
+    journey.sweep().await;
+    assert_eq!((pauses(&journey).await, lost(&journey).await.len()), (1, 1));
+    assert_eq!((resume(&journey).await, holds(&journey).await), (Vec::new(), vec![rollback]));
+    assert!(matches!(answer(&journey, job(61, &[("tag", "v61")])).await, AdmitOutcome::PlaceHeld { .. }));
+    assert_eq!(journey.world.count("audit_record WHERE action = 'commits_skipped'").await, 0);
+    journey.world.assert_invariants().await;
+}
+
+#[tokio::test]
 async fn each_hold_stays_and_is_named_if_a_later_commit_of_muster_has_its_key() {
     let journey = shop().await;
     let passed = land(&journey, hold(&[("tag", "v39")])).await;
