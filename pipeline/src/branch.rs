@@ -48,6 +48,7 @@ use crate::relay::{EffectError, Relay};
 pub(crate) use failing_files::{await_failing_files, failing_paths};
 pub use file::ChangedFile;
 pub use heads::note_heads;
+pub use members::follow_changes;
 pub(crate) use members::{Followed, follow_members};
 pub use moved::Moved;
 use next::{Goal, OwnFiles};

@@ -8,11 +8,13 @@ use api::doubts::{Doubt, Doubts};
 use deploys::charts::{self, Dependency};
 use deploys::doubts::FollowedChart;
 use deploys::inheritance::Texts;
+use deploys::layout::ServiceLayout;
 use deploys::outline::Outline;
+use deploys::preferred;
 use model::files::Kind;
 use model::paths::{file_name, is_generated};
 
-use crate::contents::{at_paths, file_ids, texts};
+use crate::contents::{at_paths, file_ids, texts, texts_at};
 use crate::forge::{At, Depth, FolderEntry, ForgeResult};
 pub use templates::read_templates;
 
@@ -79,4 +81,27 @@ pub async fn other_defaults(
     let charts = tags.iter().map(|tag| tag.chart.clone()).collect();
     let templates = read_templates(at, &charts, stored).await?;
     Ok(tags.iter().filter_map(|tag| Some((tag.clone(), tag.doubt(templates.get(&tag.chart))?))).collect())
+}
+
+/// Notes the values of the settings that charts prefer to a version. It reads only for a chart of which a file `is_new`.
+///
+/// # Errors
+/// The forge did not answer.
+pub async fn read_preferred_settings(
+    at: At<'_>,
+    layout: &ServiceLayout,
+    outlines: &mut BTreeMap<String, Outline>,
+    is_new: &(dyn Fn(&String) -> bool + Sync),
+) -> ForgeResult<()> {
+    let mut charts = preferred::files_with_settings(layout, outlines);
+    outlines.iter_mut().filter(|(path, _)| !charts.contains_key(*path)).for_each(|(_, outline)| outline.settings.clear());
+    charts.retain(|chart, files| is_new(chart) || files.iter().any(is_new));
+
+    let texts = texts_at(at, &charts.values().flatten().cloned().collect()).await?;
+    for (path, outline) in outlines {
+        if let Some(files) = charts.get(path) {
+            preferred::note_settings(outline, files, &texts);
+        }
+    }
+    Ok(())
 }

@@ -138,6 +138,14 @@ pub(crate) async fn read_texts(at: At<'_>, files: &mut BaseFiles, paths: &BTreeS
     Ok(())
 }
 
+/// The texts of the paths that the commit has, without folders.
+pub(crate) async fn texts_at(at: At<'_>, paths: &BTreeSet<String>) -> ForgeResult<deploys::inheritance::Texts> {
+    let mut files = at_paths(at, &Vec::from_iter(paths)).await?;
+    files.retain(|_, file| file.kind != Kind::Folder);
+    read_texts(at, &mut files, paths).await?;
+    Ok(files.into_iter().map(|(path, file)| (path, file.text.unwrap_or_else(|| Err(file.kind.name().to_owned())))).collect())
+}
+
 /// The text of each file, which is given by its path and its blob id.
 pub async fn texts(at: At<'_>, files: &[(String, String)]) -> ForgeResult<Vec<Text>> {
     let mut texts = Vec::with_capacity(files.len());

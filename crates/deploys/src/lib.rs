@@ -21,7 +21,7 @@ pub mod layout;
 mod leaves;
 mod markers;
 pub mod outline;
-mod preferred;
+pub mod preferred;
 pub mod promotion;
 pub mod recording;
 pub mod rollback;

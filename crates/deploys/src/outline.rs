@@ -3,6 +3,7 @@
 //! These names decide which value overrides which. An outline has no value.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::path::Path;
 use std::sync::OnceLock;
 
 use edits::images::ImageRef;
@@ -47,6 +48,9 @@ pub struct Outline {
     /// Of a chart. They come from other files, so [`Self::of`] leaves them out.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub templates: Option<Templates>,
+    /// Of a chart that prefers settings to a version: for each file of its environments, whether each such key in it has a value.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub settings: BTreeMap<String, BTreeMap<String, bool>>,
     /// Of a kustomization.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) patches: Vec<Patch>,
@@ -153,9 +157,18 @@ impl Outline {
         self.useless_entries = useless_by(&self.components, texts);
     }
 
-    /// Whether a commit of this other file can change the outline.
+    /// The other files and folders whose commits can change the outline.
+    fn sources(&self) -> impl Iterator<Item = &String> {
+        self.components.iter().chain(self.settings.keys()).chain(self.templates.iter().flat_map(|templates| templates.sources.keys()))
+    }
+
+    /// The other files and folders that decide what Helm or Kustomize makes of this file.
+    pub fn inputs(&self) -> impl Iterator<Item = &String> {
+        self.sources().chain(self.patches.iter().map(|patch| &patch.file))
+    }
+
     pub fn rests_on(&self, path: &str) -> bool {
-        self.components.iter().any(|component| component == path) || self.templates.as_ref().is_some_and(|own| own.rests_on(path))
+        self.sources().any(|source| Path::new(path).starts_with(source))
     }
 
     pub(crate) fn version_at(&self, place: &Edit) -> Option<&Version> {

@@ -1,25 +1,21 @@
 //! Decides whether the chart of an environment takes another key instead of a version. Doubts, holds and the table all ask here.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use edits::{Edit, Step};
 use serde_json::Value;
 
-use crate::layout::{Chain, last_with};
-use crate::leaves::{keys_of, place_at};
+use crate::inheritance::Texts;
+use crate::layout::{Chain, ServiceLayout, last_with};
+use crate::leaves::place_at;
+use crate::outline::Outline;
 use crate::table::Table;
+use crate::templates::Templates;
 use crate::versions::whole_value;
 
 /// The keys that replace this one for all containers, if they have a value.
 pub(crate) fn candidates(table: &Table, chain: &Chain, place: &Edit) -> Vec<Edit> {
-    let Some(templates) = table.templates_of(chain).filter(|templates| templates.prefers_keys()) else { return Vec::new() };
-
-    // Muster does not read the templates of a subchart, which may use the key first.
-    let subcharts = chain.chart.as_ref().and_then(|chart| table.known.outlines.get(chart)).map_or(&[][..], |chart| &chart.subcharts);
-    let top = keys_of(&place.at).first().copied().unwrap_or_default();
-    if subcharts.iter().any(|name| name == top || top == "global") || templates.has_other_charts && top != "image" {
-        return Vec::new();
-    }
-
-    places_of(templates.preferred_to(&name_of(place)), place)
+    places_of(table.templates_of(chain).map(|templates| templates.preferred_to(&name_of(place))).unwrap_or_default(), place)
 }
 
 /// The versions that replace this one for some containers or for all, if they have a value.
@@ -37,14 +33,46 @@ pub(crate) fn has_value(chain: &Chain, place: &Edit, value_at: impl Fn(&str, &Ed
     last_with(&chain.files, |path| value_at(path, place)).is_some_and(|(_, value)| is_true(&value))
 }
 
+/// The charts that prefer a setting to a version, each with the files of its environments.
+pub fn files_with_settings(layout: &ServiceLayout, outlines: &BTreeMap<String, Outline>) -> BTreeMap<String, BTreeSet<String>> {
+    let mut files = BTreeMap::<String, BTreeSet<String>>::new();
+    if outlines.values().all(|outline| settings_of(outline).is_empty()) {
+        return files;
+    }
+
+    for chain in layout.parts(&outlines.keys().map(String::as_str).collect()).into_iter().flat_map(|part| part.chains) {
+        if let Some(chart) = chain.chart.filter(|chart| outlines.get(chart).is_some_and(|own| !settings_of(own).is_empty())) {
+            files.entry(chart).or_default().extend(chain.files);
+        }
+    }
+    files
+}
+
+/// Notes in the outline of a chart which of its preferred settings have a value in each of these files.
+pub fn note_settings(chart: &mut Outline, files: &BTreeSet<String>, texts: &Texts) {
+    let keys = settings_of(chart);
+    let in_file = |path: &String| {
+        let value = |key: &str| edits::values_at(path, texts.get(path)?.as_deref().ok()?, &[&place_of(key)]).pop()?.ok()?;
+        (path.clone(), keys.iter().filter_map(|key| Some(((*key).to_owned(), is_true(&value(key)?)))).collect())
+    };
+    chart.settings = files.iter().map(in_file).collect();
+}
+
+fn settings_of(chart: &Outline) -> BTreeSet<&str> {
+    chart.templates.as_ref().map(Templates::preferred_settings).unwrap_or_default()
+}
+
 fn name_of(place: &Edit) -> String {
     edits::place(whole_value(&place.at))
 }
 
 /// A digest beside the version has its own rules.
 fn places_of(keys: Vec<&str>, version: &Edit) -> Vec<Edit> {
-    let places = keys.into_iter().map(|key| place_at(key.split('.').map(|step| Step::Key(step.to_owned())).collect()));
-    places.filter(|other| !edits::belong_together(other, version)).collect()
+    keys.into_iter().map(place_of).filter(|other| !edits::belong_together(other, version)).collect()
+}
+
+fn place_of(key: &str) -> Edit {
+    place_at(key.split('.').map(|step| Step::Key(step.to_owned())).collect())
 }
 
 /// As a template of Go decides it.

@@ -6,6 +6,7 @@ mod walk;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use edits::images::KeyKind;
 use serde::{Deserialize, Serialize};
 
 use choices::Preferred;
@@ -64,24 +65,17 @@ impl Templates {
         }
     }
 
-    /// Whether a commit of this path can change the result.
-    pub fn rests_on(&self, path: &str) -> bool {
-        self.sources.keys().any(|source| is_inside(path, source, '/'))
-    }
-
     /// Whether an empty value of this key, such as `image.tag`, surely stands for `appVersion`.
     pub(crate) fn takes_app_version(&self, key: &str) -> bool {
         self.is_complete && self.with_app_version.contains(&format!(".{key}"))
     }
 
     /// The keys that the templates take everywhere instead of this one, such as `global.imageTag` for `image.tag`.
+    ///
+    /// A subchart, or a helper that gets a whole map, may still use the key. Muster cannot be sure of that, so it does not count.
     pub(crate) fn preferred_to(&self, key: &str) -> Vec<&str> {
-        let key = format!(".{key}");
-        // A helper that gets the map around the key may use it first.
-        if self.read.iter().any(|map| !map.is_empty() && *map != key && is_inside(&key, map, '.')) {
-            return Vec::new();
-        }
-        self.preferred.get(&key).into_iter().flat_map(|keys| &keys.everywhere).filter_map(|other| other.strip_prefix('.')).collect()
+        let preferred = self.preferred.get(&format!(".{key}"));
+        preferred.into_iter().flat_map(|keys| &keys.everywhere).filter_map(|other| other.strip_prefix('.')).collect()
     }
 
     /// The versions that one template or more takes instead of this one, such as the tag of a job.
@@ -94,16 +88,22 @@ impl Templates {
         self.preferred.values().any(|keys| !keys.everywhere.is_empty())
     }
 
+    /// The preferred keys that do not look like versions, such as `global.release`. The history of values lacks them.
+    pub(crate) fn preferred_settings(&self) -> BTreeSet<&str> {
+        let keys = self.preferred.values().flat_map(|keys| &keys.everywhere).filter_map(|key| key.strip_prefix('.'));
+        keys.filter(|key| !KeyKind::of(key).selects_release()).collect()
+    }
+
     pub(crate) fn may_read(&self, steps: &[&str]) -> bool {
         let key: String = steps.iter().flat_map(|step| [".", step]).collect();
         let may_be_of_subchart = self.has_other_charts && steps.len() > 1 && steps[0] != "image";
-        let is_read = self.read.iter().any(|read| is_inside(&key, read, '.') || is_inside(read, &key, '.'));
-        !self.is_complete || may_be_of_subchart || is_read || self.tested.iter().any(|tested| is_inside(tested, &key, '.'))
+        let is_read = self.read.iter().any(|read| is_inside(&key, read) || is_inside(read, &key));
+        !self.is_complete || may_be_of_subchart || is_read || self.tested.iter().any(|tested| is_inside(tested, &key))
     }
 }
 
-fn is_inside(inner: &str, outer: &str, separator: char) -> bool {
-    inner.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with(separator))
+fn is_inside(inner: &str, outer: &str) -> bool {
+    inner.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
 }
 
 /// The key that a name of a template reaches. It is empty for all values.
@@ -111,7 +111,7 @@ fn key_of(name: &str) -> Option<&str> {
     if name.is_empty() {
         return Some("");
     }
-    if !is_inside(name, VALUES, '.') {
+    if !is_inside(name, VALUES) {
         return None;
     }
     let key = &name[VALUES.len()..];

@@ -13,7 +13,7 @@ use edits::Action;
 use model::decide::claim::render::{Expelled, Members, render};
 use model::decide::values::order::{HELD, Mark};
 use model::decide::values::values_of;
-use model::files::{BaseFiles, Kind};
+use model::files::BaseFiles;
 use model::ids::OperationId;
 use model::request::ChangedPlace;
 use model::request::{Change, FileEdit, WrittenIn};
@@ -22,8 +22,8 @@ use shared::read::values::Branches;
 use shared::read::{marks, moves};
 
 use super::{DraftScope, EffectError, Relay};
-use crate::contents::{at_paths, base, read_texts};
-use crate::forge::{At, ForgeError, ForgeResult};
+use crate::contents::{base, texts_at};
+use crate::forge::{At, ForgeError};
 use crate::service_layouts::{ServiceLayouts, StoredLayout};
 
 const SET_IT_YOURSELF: &str = r#"send the value that you want as a change with "hold": true"#;
@@ -228,11 +228,4 @@ fn texts_after(member: &Member, files: &BaseFiles, before: &Texts) -> Option<Tex
         };
     }
     rendered.expelled.is_empty().then_some(texts)
-}
-
-async fn texts_at(at: At<'_>, paths: &BTreeSet<String>) -> ForgeResult<Texts> {
-    let mut files = at_paths(at, &Vec::from_iter(paths)).await?;
-    files.retain(|_, file| file.kind != Kind::Folder);
-    read_texts(at, &mut files, paths).await?;
-    Ok(files.into_iter().map(|(path, file)| (path, file.text.unwrap_or_else(|| Err(file.kind.name().to_owned())))).collect())
 }

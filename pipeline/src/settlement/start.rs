@@ -166,7 +166,8 @@ async fn compare_with(relay: &Relay, batch: &Batch, head: &str) -> Result<Start,
     }
     let places = batch.layout.places();
     let at = |commit| project.at(forge, commit);
-    if !has_same_files(&base_ids(at(compared), &places, &members).await?, &base_ids(at(head), &places, &members).await?) {
+    let is_unedited = has_same_files(&base_ids(at(compared), &places, &members).await?, &base_ids(at(head), &places, &members).await?);
+    if !is_unedited {
         crate::rollback::prepare_again(relay, &batch.partition, &project, &mut members).await?;
         let at_start = base(at(start), &places, &members).await?;
         let at_head = base(at(head), &places, &members).await?;
@@ -178,7 +179,7 @@ async fn compare_with(relay: &Relay, batch: &Batch, head: &str) -> Result<Start,
             return Ok(Start::Outdated);
         }
     }
-    if Box::pin(relay.has_new_doubt(batch, &mut members, compared, head)).await? {
+    if Box::pin(relay.has_new_doubt(batch, &mut members, is_unedited.then_some(compared), head)).await? {
         return Ok(Start::Outdated);
     }
     let found = Found::Fit { start_sha: start.to_owned(), target_sha: head.to_owned() };

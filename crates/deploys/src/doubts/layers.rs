@@ -85,7 +85,7 @@ impl<'l, 'f> Layers<'l, 'f> {
             return Some(unexplained(file));
         }
         Some(Code::Overridden.because(format!(
-            "the templates of its chart do not use {} while {key} has a value; set that key instead, or make it empty",
+            "the templates of its chart prefer {key} to {}, and that key has a value; set it instead, or make it empty",
             ChangedPlace(Some(&file.edit)).in_words(&file.path)
         )))
     }

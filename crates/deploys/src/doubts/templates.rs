@@ -64,22 +64,23 @@ impl<'t> UnreadTags<'t> {
         if self.charts(file).is_empty() { self.of_number(file) } else { Some(unread_tag(&file.path, &file.edit)) }
     }
 
-    /// A doubt if the edit writes a number that the templates surely print in another form.
+    /// A doubt if the edit writes a tag as a number that Helm may print in another form.
     fn of_number(&self, FileEdit { path, edit }: &FileEdit) -> Option<Doubt> {
         let Action::Set(value) = &edit.action else { return None };
-        let place = ChangedPlace(Some(edit)).in_words(path);
-        let words =
-            format!("{place} would get a number that Helm prints in another form, as 1.1 for 1.10; put the tag of the source in quotes");
-        let mut chains = self.chains.get(path.as_str())?.iter();
-        chains.any(|chain| prints_other_number(self.table, chain, edit, value)).then(|| Code::IgnoredField.because(words))
+        self.chains.get(path.as_str())?.iter().any(|chain| prints_other_number(chain, edit, value)).then(|| {
+            Code::IgnoredField.because(format!(
+                "{} would get a number that Helm prints in another form, as 1.1 for 1.10; put the tag of the source in quotes",
+                ChangedPlace(Some(edit)).in_words(path)
+            ))
+        })
     }
 }
 
 /// Helm reads each number of the values as a float, and prints a million as `1e+06`.
-pub(crate) fn prints_other_number(table: &Table, chain: &Chain, place: &Edit, value: &Value) -> bool {
+pub(crate) fn prints_other_number(chain: &Chain, place: &Edit, value: &Value) -> bool {
     let text = text_of(value);
     let is_changed = !value.is_string() && text.parse::<f64>().is_ok_and(|number| number >= 1e6 || number.to_string() != text);
-    is_changed && table.templates_of(chain).is_some_and(|templates| templates.takes_app_version(&edits::place(&place.at)))
+    is_changed && chain.chart.is_some() && KeyKind::of_place(&place.at) == KeyKind::Tag
 }
 
 pub(super) fn unread_tag(path: &str, edit: &Edit) -> Doubt {

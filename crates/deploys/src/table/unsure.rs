@@ -60,10 +60,10 @@ impl Table {
         if self.is_unlisted(&cell.chain, path) {
             return own(FlawCause::UnlistedFile);
         }
-        if let Some(other) = instead_of(self, &cell.chain, place, |path, place| self.value_at(keys, path, place)) {
+        if let Some(other) = instead_of(self, &cell.chain, place, |path, place| self.value_at(keys, &cell.chain, path, place)) {
             return own(FlawCause::PreferredKey { key: name.clone(), other: edits::place(&other.at) });
         }
-        if matches!(value, Kept::Value(value) if prints_other_number(self, &cell.chain, place, value)) {
+        if matches!(value, Kept::Value(value) if prints_other_number(&cell.chain, place, value)) {
             return own(FlawCause::Number { key: name.clone() });
         }
 
@@ -80,11 +80,18 @@ impl Table {
         !is_kustomization(path) && lists.next().is_some_and(|names| !names.contains(file_name(path))) && has_objects()
     }
 
-    /// The table has only the values of versions, and of keys that requests have set.
-    fn value_at(&self, keys: &KeysByFile, path: &str, place: &Edit) -> Option<Value> {
+    /// The table has the values of versions, and of keys that requests have set. Of other keys, the chart knows whether they have one.
+    fn value_at(&self, keys: &KeysByFile, chain: &Chain, path: &str, place: &Edit) -> Option<Value> {
         let name = edits::place(&place.at);
-        let key = keys.get(path)?.iter().map(|number| &self.known.keys[*number]).find(|key| key.name == name)?;
-        if let Kept::Value(value) = &key.value { Some(value.clone()) } else { None }
+        let key = keys.get(path).into_iter().flatten().map(|number| &self.known.keys[*number]).find(|key| key.name == name);
+        if let Some(Key { value: Kept::Value(value), .. }) = key {
+            return Some(value.clone());
+        }
+
+        // The table has no outline of a file that its reader may not read.
+        let outlines = &self.known.outlines;
+        let settings = outlines.get(chain.chart.as_ref()?)?.settings.get(path).filter(|_| outlines.contains_key(path))?;
+        settings.get(&name).map(|has_value| Value::Bool(*has_value))
     }
 
     /// The key `appVersion`, if the templates of its chart take it while the tag of this cell is empty.

@@ -89,7 +89,7 @@ impl Flaw {
                 format!("Kustomize ignores {path}, because the kustomization beside it does not list it; add it there")
             }
             FlawCause::PreferredKey { key, other } => {
-                format!("the templates do not use {key} of {path} while {other} has a value, so Muster does not show it")
+                format!("Muster does not show {key} of {path}, because the templates prefer {other}, which has a value")
             }
             FlawCause::Number { key } => format!("Helm prints {key} of {path} in another form, as 1.1 for 1.10; put that tag in quotes"),
             FlawCause::UnappliedPatch { is_listed } => {

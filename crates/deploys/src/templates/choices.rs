@@ -178,7 +178,7 @@ fn uses(words: &[String]) -> Vec<Use<'_>> {
 
 /// The keys of which each alone makes the innermost of these blocks run. An outer block may ask for the map around it.
 fn entering(blocks: &[Block]) -> Keys {
-    let enters = |key: &&String, block: &Block| block.passed.is_empty() && block.condition.iter().any(|outer| is_inside(key, outer, '.'));
+    let enters = |key: &&String, block: &Block| block.passed.is_empty() && block.condition.iter().any(|outer| is_inside(key, outer));
     let innermost = blocks.last().into_iter().flat_map(|block| &block.condition);
     innermost.filter(|key| blocks.iter().all(|block| enters(key, block))).cloned().collect()
 }

@@ -119,6 +119,7 @@ fn each_way_to_prefer_another_key_is_found() {
     for template in [
         "{{ .Values.global.tag | default .Values.image.tag | default .Chart.AppVersion | quote }}",
         "{{ default .Values.image.tag .Values.global.tag }}",
+        r#"{{ .Values.global.tag | default .Values.image.tag }} {{ include "common.secrets" (dict "root" .Values.image) }}"#,
         "{{ (.Values.global).tag | toString | default (.Values.image.tag | default .Chart.AppVersion) }}",
         r#"{{ printf "shop:%s" (coalesce $.Values.global.tag (printf "v%s" .Values.image.tag)) }}"#,
         r#"{{ default (include "library.image" .) .Values.global.tag }}"#,
@@ -139,7 +140,6 @@ fn no_key_is_preferred_to_a_tag_that_comes_first_in_one_place() {
         "{{ .Values.job.tag | default .Values.image.tag }} {{ .Values.image.tag }}",
         r#"{{ .Values.job.tag | default .Values.image.tag }} {{ include "library.image" . }}"#,
         r#"{{ printf "%s:%s" .Values.image.repository .Values.image.tag }}"#,
-        r#"{{ .Values.job.tag | default .Values.image.tag }} {{ include "common.image" (dict "root" .Values.image) }}"#,
         "{{ $tag := .Values.image.tag }}{{ if .Values.canary }}{{ if .Values.next }}{{ $tag = .Values.next }}{{ end }}{{ end }}",
         "{{ if .Values.stateful }}{{ .Values.image.tag }}{{ else }}{{ .Values.image.tag }}{{ end }}",
         "{{ if not .Values.enabled }}{{ else }}{{ .Values.image.tag }}{{ end }}",

@@ -55,8 +55,7 @@ async fn trial(
     let settings = &partition.settings;
     let project = ProjectRef::of(settings);
     let places = settings.places();
-    let paths = change.edits().iter().map(|file| file.path.clone()).collect();
-    let head = pipeline::branch::follow_files(relay, &project, &paths).await?;
+    let head = pipeline::branch::follow_changes(relay, &project, &[&change]).await?;
 
     let mut members: Members = vec![(OperationId::new(), change)];
     let files = base(project.at(&*relay.forge, &head), &places, &members).await?;

@@ -291,18 +291,69 @@ async fn a_key_that_the_templates_prefer_stops_each_command_and_passes_no_hold()
 
     shop.expect("olga", "release shop --env prod", 0, "Released").await;
     shop.expect("olga", global, 0, "").await;
-    let cause = format!("do not use {PROD} image.tag while global.imageTag has a value");
+    let cause = format!("prefer global.imageTag to {PROD} image.tag");
     for line in [format!("set {PROD} image.tag=1.4.0 --wait"), format!("rollback {PROD} image.tag --yes")] {
         shop.expect("olga", &line, 1, &cause).await;
     }
     shop.promote("olga", "shop --yes", 1, &cause).await;
-    let listed = shop.expect("olga", "deploys", 0, "while global.imageTag has a value").await;
+    let listed = shop.expect("olga", "deploys", 0, "prefer global.imageTag, which has a value").await;
     assert!(listed.out.contains("prod\t2.0.0") && !listed.out.contains("1.2.1") && shop.runs_in("prod") == "2.0.0", "{listed:?}");
 
     shop.commit(&[("apps/shop/values.yaml", &format!("{defaults}global:\n  imageTag: \"\"\n"))]).await;
     shop.promote("olga", "shop --yes --wait --rolled-back", 0, "1.2.1 → 1.3.0").await;
     shop.expect("olga", "set shop --env staging 1.4.0 --wait", 0, "").await;
     assert_eq!([shop.runs_in("staging"), shop.runs_in("prod")], ["1.4.0", "1.3.0"]);
+}
+
+#[tokio::test]
+async fn a_preferred_key_with_any_name_counts_beside_a_subchart_and_a_helper_that_gets_the_map() {
+    let mut files = created("apps/shop", "1.1.0");
+    for (_, text) in &mut files {
+        *text = text.replace(".Values.image.tag | default", "(.Values.global).release | default .Values.image.tag | default");
+    }
+    let helper = ("apps/shop/templates/note.yaml", "# {{ keys .Values.image | len }}\n");
+    let subchart = ("apps/shop/charts/db/Chart.yaml", "apiVersion: v2\nname: db\nversion: 1.0.0\n");
+    let shop = Shop::with_created(Some(ENTRY), files, &[helper, subchart, (STAGING, &tag("1.3.0")), (PROD, &tag("1.2.0"))]).await;
+    shop.expect("olga", &format!("set {PROD} image.tag=1.2.1 --wait"), 0, "").await;
+    shop.expect("olga", "deploys", 0, "prod\t1.2.1").await;
+
+    for (release, code, runs) in [("2.0.0", 1, "2.0.0"), ("''", 0, "1.4.0")] {
+        shop.commit(&[(PROD, &format!("{}global: {{release: {release}}}\n", tag("1.2.1")))]).await;
+        shop.expect("olga", &format!("set {PROD} image.tag=1.4.0 --wait"), code, if code == 1 { "prefer global.release" } else { "" })
+            .await;
+        let listed = shop.expect("olga", "deploys", 0, "staging\t1.3.0").await;
+        assert_eq!([listed.err.contains("prefer global.release"), !listed.out.contains("prod\t1.")], [code == 1; 2], "{listed:?}");
+        assert_eq!(shop.runs_in("prod"), runs);
+    }
+}
+
+#[tokio::test]
+async fn a_commit_to_the_templates_or_to_the_edited_file_can_take_the_effect_of_an_open_batch() {
+    let pod = "apps/shop/templates/pod.yaml";
+    let image = "image: nginx:{{ .Values.release | default .Values.image.tag }}\n";
+    let values = |more: &str| format!("{}a: 1\nb: 1\nc: 1\nd: 1\n{more}", tag("1.2.0"));
+    for (path, text, cause) in [
+        (pod, format!("{image}# a remark\n"), ""),
+        (pod, "image: nginx:{{ .Values.image.name }}\n".to_owned(), "no template of its chart reads"),
+        (PROD, values("e: 1\n"), ""),
+        (PROD, values("release: 2.0.0\n"), "prefer release"),
+    ] {
+        let chart = (CHART, "apiVersion: v2\nname: shop\nversion: 1.0.0\n");
+        let files = [chart, ("apps/shop/values.yaml", EMPTY_TAG), (pod, image), (PROD, &values(""))];
+        let shop = Shop::with_created(Some(ENTRY), Vec::new(), &files).await;
+        let forge = &shop.journey.forge;
+        forge.set_pipeline(PipelinePlan::Hang);
+        let request = shop.send("olga", &format!("set {PROD} image.tag=1.4.0")).await;
+        let pipeline = muster_tests::deadline::until("a pipeline", async || forge.merge_requests().first()?.pipeline.clone()).await;
+
+        shop.commit(&[(path, &text)]).await;
+        if cause.is_empty() {
+            shop.journey.sweep().await;
+            forge.end_pipeline(pipeline.id, local::gitlab::PipelineStatus::Success);
+        }
+        shop.expect("olga", &format!("watch {request}"), i32::from(!cause.is_empty()), cause).await;
+        assert_eq!(forge.merge_requests().len(), 1, "{text}");
+    }
 }
 
 #[tokio::test]

@@ -14,7 +14,7 @@ use shared::store::Store;
 use shared::transactions::values::record_layout::{FoundLayout, RecordLayout};
 
 use super::{Recorder, outrun};
-use crate::charts::read_templates;
+use crate::charts::{read_preferred_settings, read_templates};
 use crate::contents::{at_paths, texts};
 use crate::forge::{At, ProjectRef};
 use crate::overlays::read_components;
@@ -111,6 +111,15 @@ impl Recorder<'_> {
             if let Some(Some(outline)) = outlines.get_mut(&chart) {
                 outline.templates = Some(templates);
             }
+        }
+
+        if let Some(layout) = layout {
+            let mut all = earlier.clone();
+            all.retain(|path, _| !outlines.contains_key(path));
+            all.extend(outlines.iter().filter_map(|(path, outline)| Some((path.clone(), outline.clone()?))));
+            let is_new = |path: &String| outlines.contains_key(path);
+            Box::pin(read_preferred_settings(project.at(&*self.relay.forge, head), layout, &mut all, &is_new)).await?;
+            outlines.extend(all.into_iter().map(|(path, outline)| (path, Some(outline))));
         }
 
         outlines.retain(|path, outline| earlier.get(path) != outline.as_ref());

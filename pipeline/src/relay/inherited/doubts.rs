@@ -17,8 +17,9 @@ use model::request::FileEdit;
 use shared::read::rules::{clearances, rule_set_of};
 use shared::read::values::promotions;
 
-use super::{Member, texts_at};
+use super::Member;
 use crate::charts::read_templates;
+use crate::contents::texts_at;
 use crate::forge::At;
 use crate::overlays::useless_entries;
 use crate::relay::{DraftScope, EffectError, Relay};

@@ -1,51 +1,56 @@
-//! Finds the open batches whose changes would have no effect, because a commit has changed another file of their environments.
+//! Finds the open batches whose changes would have no effect, because a commit has changed a file of their environments.
 
 use std::collections::BTreeSet;
 
 use model::decide::claim::render::Members;
+use model::request::Change;
 use shared::StoreError;
 use shared::read::settle::batch::Batch;
 use shared::store::Store;
 
-use crate::contents::{file_ids, first_rendering};
+use crate::contents::{at_paths, first_rendering};
 use crate::relay::{DraftScope, EffectError, Relay, project_of};
-use crate::service_layouts::ServiceLayouts;
+use crate::service_layouts::surroundings;
 use crate::{branch, rollback};
 
-/// The files that the declared environments of these members read, without those that the members edit.
-pub(crate) async fn other_files(store: &Store, batch: &Batch, members: &Members) -> Result<BTreeSet<String>, StoreError> {
-    let checked = members.iter().map(|(_, change)| change).filter(|change| change.sets_values() && !change.accepts_doubts());
-    let edited: BTreeSet<&str> = checked.flat_map(|change| change.edits()).map(|file| file.path.as_str()).collect();
-    if edited.is_empty() {
-        return Ok(BTreeSet::new());
-    }
-    let layouts = ServiceLayouts::read(store).await?;
-    let Some(layout) = layouts.of(batch.partition.as_str()) else { return Ok(BTreeSet::new()) };
+/// The changes that a doubt would stop.
+fn checked(members: &Members) -> Vec<&Change> {
+    let changes = members.iter().map(|(_, change)| change);
+    changes.filter(|change| change.sets_values() && !change.edits().is_empty() && !change.accepts_doubts()).collect()
+}
 
-    let parts = layout.parts(&edited);
-    let chains = parts.iter().flat_map(|part| &part.chains).filter(|chain| chain.files.iter().any(|path| edited.contains(path.as_str())));
-    Ok(chains.flat_map(|chain| &chain.files).filter(|path| !edited.contains(path.as_str())).cloned().collect())
+/// The files and folders whose commits can give a member a doubt, without the files that the members edit.
+pub(crate) async fn other_paths(store: &Store, batch: &Batch, members: &Members) -> Result<BTreeSet<String>, StoreError> {
+    surroundings(store, &project_of(batch), &checked(members)).await
 }
 
 impl Relay {
-    /// Whether a new batch at `head` would reject a member for a doubt. The batch had none at the commit `compared`.
+    /// Whether a new batch at `head` would reject a member for a doubt.
+    ///
+    /// `unedited_since`: a commit at which the batch had none, and which has the files of the members as `head` has them.
     pub(crate) async fn has_new_doubt(
         &self,
         batch: &Batch,
         members: &mut Members,
-        compared: &str,
+        unedited_since: Option<&str>,
         head: &str,
     ) -> Result<bool, EffectError> {
+        if checked(members).is_empty() {
+            return Ok(false);
+        }
         let project = project_of(batch);
         let at = |commit| project.at(&*self.forge, commit);
-        let others = other_files(&self.store, batch, members).await?;
+        let others = other_paths(&self.store, batch, members).await?;
         let paths = Vec::from_iter(&others);
-        if paths.is_empty() || file_ids(at(compared), &paths).await? == file_ids(at(head), &paths).await? {
+        if let Some(since) = unedited_since
+            && at_paths(at(since), &paths).await? == at_paths(at(head), &paths).await?
+        {
             return Ok(false);
         }
 
-        // The database says which files a doubt needs.
-        Box::pin(branch::follow_files(self, &project, &others)).await?;
+        if !others.is_empty() {
+            Box::pin(branch::follow_changes(self, &project, &checked(members))).await?;
+        }
         rollback::prepare_again(self, &batch.partition, &project, members).await?;
         let places = batch.layout.places();
         let scope = DraftScope {

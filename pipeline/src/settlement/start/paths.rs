@@ -15,11 +15,14 @@ pub(super) struct BasePaths {
     files: BTreeSet<String>,
     /// The folders in which a wildcard matches. The id of a folder changes with each file in it.
     searched: BTreeSet<String>,
+    /// More files and folders that must stay as they are.
+    others: BTreeSet<String>,
 }
 
 impl BasePaths {
-    /// `None`: a wildcard matches at the root of the repository, which each commit changes. `files`: other ones that must stay.
-    pub fn of(places: &Places, members: &Members, mut files: BTreeSet<String>) -> Option<Self> {
+    /// `None`: a wildcard matches at the root of the repository, which each commit changes.
+    pub fn of(places: &Places, members: &Members, others: BTreeSet<String>) -> Option<Self> {
+        let mut files = others.clone();
         for (_, change) in members {
             files.extend(change.all_files().map(|file| file.path.clone()));
             files.extend(change.all_edits().chain(change.expects()).map(|file| file.path.clone()));
@@ -37,7 +40,7 @@ impl BasePaths {
 
         let above: Vec<String> = files.iter().flat_map(|path| folders_above(path)).map(str::to_owned).collect();
         files.extend(above);
-        Some(Self { files, searched })
+        Some(Self { files, searched, others })
     }
 
     pub fn all(&self) -> impl Iterator<Item = &String> {
@@ -51,7 +54,8 @@ impl BasePaths {
     }
 
     fn entry<'f>(&self, files: &'f BaseFiles, path: &str) -> Option<(&'f Kind, &'f String)> {
-        let found = files.get(path).filter(|found| found.kind != Kind::Folder || self.searched.contains(path))?;
+        let found =
+            files.get(path).filter(|found| found.kind != Kind::Folder || self.searched.contains(path) || self.others.contains(path))?;
         Some((&found.kind, &found.blob_id))
     }
 }

@@ -17,7 +17,7 @@ use super::compared_head;
 use super::paths::BasePaths;
 use crate::contents::exist;
 use crate::forge::{PathQuery, ProjectRef};
-use crate::relay::inherited::new_doubts::other_files;
+use crate::relay::inherited::new_doubts::other_paths;
 use crate::relay::{EffectError, Relay};
 
 /// Each commit costs a call or more. A batch that is further behind gets its own comparison.
@@ -86,7 +86,7 @@ async fn questions(store: &Store, project: &ProjectRef, head: &str, batches: &[&
         // A batch that has ended meanwhile may have lost its contents. It cannot be noted as fitting.
         let mut members = batch::kept_contents(store, batch.id).await?;
         add_names_to_grants(store, &mut members).await?;
-        let Some(paths) = BasePaths::of(&batch.layout.places(), &members, other_files(store, batch, &members).await?) else { continue };
+        let Some(paths) = BasePaths::of(&batch.layout.places(), &members, other_paths(store, batch, &members).await?) else { continue };
         // Only for a value it matters that it has gone away and come back.
         if !members.iter().any(|(_, change)| change.sets_values()) {
             commits.truncate(1);

@@ -8,7 +8,7 @@ use deploys::table::{Known, Table};
 use model::decide::values::Kept;
 use model::files::Kind;
 use model::paths::{SERVICES_FILE, included, is_allowed};
-use pipeline::charts::read_templates;
+use pipeline::charts::{read_preferred_settings, read_templates};
 use pipeline::contents::{at_paths, texts};
 use pipeline::forge::{At, Depth, ForgeError, ForgeResult};
 use pipeline::overlays::read_components;
@@ -49,6 +49,9 @@ pub(super) async fn hide_unsure(store: &Store, at: At<'_>, table: &mut Table) ->
     if !charts.is_empty() {
         let stored = service_layouts::outlines(store, &at.project.path, &at.project.target_branch).await?;
         table.known.set_templates(read_templates(at, &charts, &stored).await.map_err(|error| unread(error.into()))?);
+    }
+    if let Some(layout) = &table.known.layout {
+        read_preferred_settings(at, layout, &mut table.known.outlines, &|_| true).await.map_err(|error| unread(error.into()))?;
     }
     read_components(at, table.known.outlines.values_mut().collect()).await.map_err(|error| unread(error.into()))?;
     table.hide_unsure();

@@ -143,3 +143,13 @@ fn an_entry_of_images_that_matches_no_container_is_a_doubt() {
         assert!(!has_doubt(image, more), "{image} {more}");
     }
 }
+
+#[test]
+fn deploys_shows_no_number_that_helm_prints_in_another_form() {
+    let with = |tag: &str| shown(HELM, &chart("r/shop:{{ .Values.image.tag }}", &format!("image: {{tag: {tag}}}")));
+    for tag in ["1.10", "20270110"] {
+        let (values, warning) = with(tag);
+        assert!(values == ["v1"] && warning.contains("put that tag in quotes"), "{values:?} {warning}");
+    }
+    assert_eq!(["'1.10'", "1.11", "812"].map(|tag| with(tag).0.len()), [2; 3]);
+}
