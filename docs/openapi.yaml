@@ -2832,7 +2832,7 @@ components:
                   operation_id: { $ref: "#/components/schemas/OperationId" }
                   values: { $ref: "#/components/schemas/ChangedValues" }
             ends_hold:
-              description: Only in the answer to a withdrawal. The request had a hold in force, which ends with it. Otherwise omitted.
+              description: Only with `view=withdrawal`, and in the answer to a withdrawal. The request has a hold in force, which ends with it. Otherwise omitted.
               type: boolean
             changes_access:
               description: True for a grant that changes an existing access. Otherwise omitted.

@@ -27,6 +27,7 @@ pub mod rewrites;
 mod secrets;
 mod series;
 mod stored;
+mod surroundings;
 mod unlisted;
 pub mod values;
 mod waiting;
@@ -48,13 +49,13 @@ use crate::relay::{EffectError, Relay};
 pub(crate) use failing_files::{await_failing_files, failing_paths};
 pub use file::ChangedFile;
 pub use heads::note_heads;
-pub use members::follow_changes;
 pub(crate) use members::{Followed, follow_members};
 pub use moved::Moved;
 use next::{Goal, OwnFiles};
 pub use read::{Occasion, may_last};
 pub use reader::{Reader, tell_unread};
 pub use stored::{partitions_of, places_of, position};
+pub use surroundings::follow_surroundings;
 use values::first::Inventory;
 
 /// Moves the position to the head, and returns it. It looks at no file.

@@ -83,7 +83,7 @@ pub async fn other_defaults(
     Ok(tags.iter().filter_map(|tag| Some((tag.clone(), tag.doubt(templates.get(&tag.chart))?))).collect())
 }
 
-/// Notes the values of the settings that charts prefer to a version. It reads only for a chart of which a file `is_new`.
+/// Notes the values of the settings that charts prefer to a version. It reads only the files that are new, or not noted yet.
 ///
 /// # Errors
 /// The forge did not answer.
@@ -94,13 +94,17 @@ pub async fn read_preferred_settings(
     is_new: &(dyn Fn(&String) -> bool + Sync),
 ) -> ForgeResult<()> {
     let mut charts = preferred::files_with_settings(layout, outlines);
-    outlines.iter_mut().filter(|(path, _)| !charts.contains_key(*path)).for_each(|(_, outline)| outline.settings.clear());
-    charts.retain(|chart, files| is_new(chart) || files.iter().any(is_new));
+    for (chart, outline) in outlines.iter_mut() {
+        outline.settings.retain(|path, _| charts.get(chart).is_some_and(|files| files.contains(path)));
+        if let Some(files) = charts.get_mut(chart) {
+            files.retain(|path| is_new(path) || !outline.settings.contains_key(path));
+        }
+    }
 
     let texts = texts_at(at, &charts.values().flatten().cloned().collect()).await?;
-    for (path, outline) in outlines {
-        if let Some(files) = charts.get(path) {
-            preferred::note_settings(outline, files, &texts);
+    for (chart, outline) in outlines {
+        for path in charts.get(chart).into_iter().flatten() {
+            preferred::note_settings(outline, path, layout, &texts);
         }
     }
     Ok(())

@@ -29,4 +29,5 @@ pub mod service_layouts;
 pub mod settlement;
 pub mod side_by_side;
 mod sources;
+mod surroundings;
 pub mod survey;

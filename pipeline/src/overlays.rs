@@ -1,21 +1,30 @@
-//! Reads the components of kustomizations, to find the entries of `images` that have no effect.
+//! Reads the components and resources of kustomizations, to find the entries of `images` that have no effect.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::doubts::Doubt;
-use deploys::doubts::Overlay;
+use deploys::doubts::{Overlay, Resources, inputs_of};
 use deploys::inheritance::Texts;
 use deploys::outline::Outline;
 use model::request::FileEdit;
+use places::Places;
 
 use crate::contents::{file_ids, texts};
 use crate::forge::{At, ForgeResult};
 
-/// Each edit comes with a number and the text of its file, and each doubt has that number. Only a component costs a call.
+/// Muster follows the bases of a kustomization so deep.
+const DEPTH_MAX: usize = 6;
+
+/// Each edit comes with a number and the text of its file, and each doubt has that number. `written` has the new texts of the same batch.
 ///
 /// # Errors
 /// The forge did not answer.
-pub async fn useless_entries(at: At<'_>, mut edits: Vec<(usize, &FileEdit, &str)>) -> ForgeResult<Vec<(usize, Doubt)>> {
+pub async fn useless_entries(
+    at: At<'_>,
+    places: &Places,
+    mut edits: Vec<(usize, &FileEdit, &str)>,
+    written: &Texts,
+) -> ForgeResult<Vec<(usize, Doubt)>> {
     edits.retain(|(_, file, _)| Overlay::has_entry(file));
     let mut overlays = BTreeMap::new();
     for (_, file, text) in &edits {
@@ -24,11 +33,33 @@ pub async fn useless_entries(at: At<'_>, mut edits: Vec<(usize, &FileEdit, &str)
 
     let components = read(at, overlays.values().flat_map(|overlay| &overlay.components).collect()).await?;
 
+    let kustomizations = edits.iter().map(|(_, file, text)| (&file.path, *text)).collect::<BTreeMap<_, _>>();
+    let texts =
+        with_inputs(at, kustomizations.into_iter().map(|(path, text)| (path.clone(), Ok(text.to_owned()))).collect(), written).await?;
+    let resources: BTreeMap<_, _> = overlays.keys().map(|path| (*path, Resources::of(path, &texts, places))).collect();
+
     let mut doubts = Vec::new();
-    for (number, FileEdit { path, edit }, _) in &edits {
-        doubts.extend(overlays[path].doubt(path, edit, &components).map(|doubt| (*number, doubt)));
+    for (number, file @ FileEdit { path, edit }, _) in &edits {
+        let doubt = overlays[path].doubt(path, edit, &components).or_else(|| resources[path].doubt(file));
+        doubts.extend(doubt.map(|doubt| (*number, doubt)));
     }
     Ok(doubts)
+}
+
+/// These kustomizations, and all that they build on.
+async fn with_inputs(at: At<'_>, mut new: Texts, written: &Texts) -> ForgeResult<Texts> {
+    let mut all = Texts::new();
+    for _ in 0..DEPTH_MAX {
+        for (path, text) in &mut new {
+            if let Some(written) = written.get(path) {
+                text.clone_from(written);
+            }
+        }
+        let inputs: BTreeSet<String> = new.iter().flat_map(|(path, text)| inputs_of(path, text.as_deref().unwrap_or_default())).collect();
+        all.append(&mut new);
+        new = read(at, inputs.iter().filter(|path| !all.contains_key(*path)).collect()).await?;
+    }
+    Ok(all)
 }
 
 /// Adds to each outline what its components do to its entries. Only a component costs a call.

@@ -15,7 +15,7 @@ mod deaths;
 pub mod description;
 mod draft;
 mod first_runs;
-pub(crate) mod inherited;
+mod inherited;
 mod mentions;
 mod merge;
 mod message;

@@ -9,14 +9,11 @@ use deploys::table::{Key, Known, Table};
 use model::files::{BaseFiles, Kind};
 use model::ids::PartitionKey;
 use model::paths::SERVICES_FILE;
-use model::request::Change;
 use shared::StoreError;
 use shared::read::sweep::unread::{self, Unread, WorkKind};
 use shared::read::values::layouts::{self, LayoutRow};
 use shared::read::values::{self, Asked, Present};
 use shared::store::Store;
-
-use crate::forge::ProjectRef;
 
 /// The paths at which a branch can have its layout file. The second one is a mistake that Muster names.
 pub const PATHS: [&str; 2] = [SERVICES_FILE, MISNAMED_FILE];
@@ -145,28 +142,6 @@ impl ServiceLayouts {
     pub fn of_branch(&self, project: &str, branch: &str) -> Option<&StoredLayout> {
         self.0.iter().find(|stored| stored.project == project && stored.target_branch == branch)
     }
-}
-
-/// The other files and folders that decide whether the edits of these changes have an effect: the layout, the files of their declared
-/// environments, and what Helm or Kustomize reads with those.
-pub(crate) async fn surroundings(store: &Store, project: &ProjectRef, changes: &[&Change]) -> Result<BTreeSet<String>, StoreError> {
-    let edits = changes.iter().filter(|change| change.sets_values()).flat_map(|change| change.edits());
-    let edited: BTreeSet<&str> = edits.map(|file| file.path.as_str()).collect();
-    if edited.is_empty() {
-        return Ok(BTreeSet::new());
-    }
-    let layouts = ServiceLayouts::read(store).await?;
-    let layout = layouts.of_branch(&project.path, &project.target_branch).and_then(|stored| stored.layout.as_ref());
-    let Some(layout) = layout.filter(|layout| edited.iter().any(|path| layout.needs(path))) else { return Ok(BTreeSet::new()) };
-
-    let outlines = outlines(store, &project.path, &project.target_branch).await?;
-    let parts = layout.parts(&outlines.keys().map(String::as_str).chain(edited.iter().copied()).collect());
-    let chains = parts.iter().flat_map(|part| &part.chains).filter(|chain| chain.paths().any(|path| edited.contains(path.as_str())));
-    let files: BTreeSet<&String> = chains.flat_map(Chain::paths).collect();
-    let inputs = files.iter().filter_map(|path| outlines.get(*path)).flat_map(Outline::inputs);
-
-    let others = files.iter().copied().chain(inputs).map(String::as_str).chain([SERVICES_FILE]);
-    Ok(others.filter(|path| !edited.contains(path)).map(str::to_owned).collect())
 }
 
 /// By path.

@@ -63,7 +63,7 @@ pub struct RequestAnswer {
     pub may_return: bool,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub keeps_hold: bool,
-    /// Only in the answer to a withdrawal: the request had a hold in force, which ends with it.
+    /// Only for a withdrawal, and its preview: the request has a hold in force, which ends with it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub ends_hold: bool,
     pub merge_request: Option<MergeRequestView>,

@@ -6,6 +6,7 @@ mod layers;
 mod needed_files;
 pub(crate) mod overlays;
 pub(crate) mod patches;
+mod resources;
 mod templates;
 mod uses;
 
@@ -26,8 +27,9 @@ use crate::outline::kustomize_image;
 pub use environments::Environments;
 pub use layers::Layers;
 pub use overlays::Overlay;
-pub(crate) use templates::prints_other_number;
+pub use resources::{Resources, inputs_of};
 pub use templates::{FollowedChart, UnreadTags};
+pub(crate) use templates::{chart_ignores, prints_other_number};
 pub(crate) use uses::Use;
 pub use uses::{is_of_one_service, other_uses};
 

@@ -16,7 +16,7 @@ use crate::app_version::is_empty;
 use crate::file::{File, Files};
 use crate::layout::{Chain, ServiceLayout, last_with};
 use crate::outline::kustomize_image;
-use crate::preferred::{candidates, has_value, overrides};
+use crate::preferred::{candidates, has_value, overrides, value_in};
 use crate::table::{Cell, Key, Known, Layers, Table};
 use crate::versions::{whole_value, without_name};
 
@@ -140,7 +140,7 @@ fn is_dropped(key: &Key, chain: &Chain, texts: &Texts) -> bool {
 /// The keys that give the image its version instead: those that the templates prefer, and a name such as `repository: shop:v2`.
 fn bypasses(table: &Table, key: &Key, chain: &Chain, texts: &Texts) -> BTreeSet<String> {
     let Some(place) = &key.place else { return BTreeSet::new() };
-    let value_at = |path: &str, place: &Edit| edits::values_at(path, texts.get(path)?.as_deref().ok()?, &[place]).pop()?.ok()?;
+    let value_at = |path: &str, place: &Edit| value_in(texts, table.known.layout.as_ref(), path, place);
     let mut preferred = [candidates(table, chain, place), overrides(table, chain, place)].concat();
     preferred.retain(|other| has_value(chain, other, value_at));
 

@@ -157,9 +157,17 @@ impl Outline {
         self.useless_entries = useless_by(&self.components, texts);
     }
 
-    /// The other files and folders whose commits can change the outline.
+    /// If they prefer other settings than before, the values of those must be read.
+    pub fn set_templates(&mut self, templates: Templates) {
+        if self.templates.as_ref().map(Templates::preferred_settings) != Some(templates.preferred_settings()) {
+            self.settings.clear();
+        }
+        self.templates = Some(templates);
+    }
+
+    /// Its components, or the folders and files of its templates.
     fn sources(&self) -> impl Iterator<Item = &String> {
-        self.components.iter().chain(self.settings.keys()).chain(self.templates.iter().flat_map(|templates| templates.sources.keys()))
+        self.components.iter().chain(self.templates.iter().flat_map(|templates| templates.sources.keys()))
     }
 
     /// The other files and folders that decide what Helm or Kustomize makes of this file.
@@ -167,8 +175,9 @@ impl Outline {
         self.sources().chain(self.patches.iter().map(|patch| &patch.file))
     }
 
+    /// Whether a commit of this other file can change the outline.
     pub fn rests_on(&self, path: &str) -> bool {
-        self.sources().any(|source| Path::new(path).starts_with(source))
+        self.settings.contains_key(path) || self.sources().any(|source| Path::new(path).starts_with(source))
     }
 
     pub(crate) fn version_at(&self, place: &Edit) -> Option<&Version> {

@@ -13,7 +13,7 @@ use crate::table::Table;
 use crate::templates::Templates;
 use crate::versions::whole_value;
 
-/// The keys that replace this one for all containers, if they have a value.
+/// The keys that replace this one wherever the templates name it, if they have a value.
 pub(crate) fn candidates(table: &Table, chain: &Chain, place: &Edit) -> Vec<Edit> {
     places_of(table.templates_of(chain).map(|templates| templates.preferred_to(&name_of(place))).unwrap_or_default(), place)
 }
@@ -48,14 +48,16 @@ pub fn files_with_settings(layout: &ServiceLayout, outlines: &BTreeMap<String, O
     files
 }
 
-/// Notes in the outline of a chart which of its preferred settings have a value in each of these files.
-pub fn note_settings(chart: &mut Outline, files: &BTreeSet<String>, texts: &Texts) {
-    let keys = settings_of(chart);
-    let in_file = |path: &String| {
-        let value = |key: &str| edits::values_at(path, texts.get(path)?.as_deref().ok()?, &[&place_of(key)]).pop()?.ok()?;
-        (path.clone(), keys.iter().filter_map(|key| Some(((*key).to_owned(), is_true(&value(key)?)))).collect())
-    };
-    chart.settings = files.iter().map(in_file).collect();
+/// Notes in the outline of a chart which of its preferred settings have a value in this file.
+pub fn note_settings(chart: &mut Outline, path: &str, layout: &ServiceLayout, texts: &Texts) {
+    let with_value = |key: &str| Some((key.to_owned(), is_true(&value_in(texts, Some(layout), path, &place_of(key))?)));
+    let found = settings_of(chart).into_iter().filter_map(with_value).collect();
+    chart.settings.insert(path.to_owned(), found);
+}
+
+pub(crate) fn value_in(texts: &Texts, layout: Option<&ServiceLayout>, path: &str, place: &Edit) -> Option<Value> {
+    let place = Edit { format: layout.and_then(|layout| layout.format_of(path)), ..place.clone() };
+    edits::values_at(path, texts.get(path)?.as_deref().ok()?, &[&place]).pop()?.ok()?
 }
 
 fn settings_of(chart: &Outline) -> BTreeSet<&str> {

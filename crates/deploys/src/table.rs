@@ -123,7 +123,7 @@ impl Known {
     pub fn set_templates(&mut self, all: BTreeMap<String, Templates>) {
         for (chart, templates) in all {
             if let Some(outline) = self.outlines.get_mut(&chart) {
-                outline.templates = Some(templates);
+                outline.set_templates(templates);
             }
         }
     }

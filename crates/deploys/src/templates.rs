@@ -72,7 +72,7 @@ impl Templates {
 
     /// The keys that the templates take everywhere instead of this one, such as `global.imageTag` for `image.tag`.
     ///
-    /// A subchart, or a helper that gets a whole map, may still use the key. Muster cannot be sure of that, so it does not count.
+    /// A subchart, or a helper that gets a whole map, may still use the key. Muster cannot be sure of that, so the preference counts.
     pub(crate) fn preferred_to(&self, key: &str) -> Vec<&str> {
         let preferred = self.preferred.get(&format!(".{key}"));
         preferred.into_iter().flat_map(|keys| &keys.everywhere).filter_map(|other| other.strip_prefix('.')).collect()

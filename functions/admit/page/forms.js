@@ -3,7 +3,7 @@
 import { go, withQuery } from "muster/address.js";
 import { Refusal, ROOT } from "muster/api.js";
 import { element, linked } from "muster/elements.js";
-import { tell } from "muster/notices.js";
+import { failed, tell } from "muster/notices.js";
 import { sessionKey } from "muster/session.js";
 
 /** @import { Part } from "muster/elements.js" */
@@ -106,6 +106,21 @@ export function writingForm(fields, buttons, send) {
       form.removeAttribute("aria-busy");
     }
   });
+  return form;
+}
+
+/**
+ * A form that decides on what its view shows. After a conflict that view is outdated, so the page reads it again.
+ * @param {Part[]} fields
+ * @param {HTMLElement[]} buttons
+ * @param {(verdict: string) => Promise<void>} send
+ */
+export function decidingForm(fields, buttons, send) {
+  const form = writingForm(fields, buttons, (verdict) => send(verdict).catch((error) => {
+    if (!(error instanceof Refusal) || error.status !== 409) throw error;
+    go(location.hash, failed(error.message));
+  }));
+  form.classList.add("decision");
   return form;
 }
 

@@ -64,6 +64,7 @@ async function accessEdits() {
   return [
     !isComplete && element("p", { class: "notice" }, "There are too many to show. ", command("muster log"), " lists all."),
     rows(records.slice(0, SHOWN_MAX).map(editRow), "Muster has found none."),
+    element("p", { class: "quiet" }, "A file with a syntax error hides its edits. ", command("muster drift"), " names such files."),
   ];
 }
 

@@ -3,7 +3,7 @@
 import { backlogLine } from "muster/apply.js";
 import { ago, between, duration, element, link, linked, time } from "muster/elements.js";
 import { pauseOrResume } from "muster/orders.js";
-import { firstLine, pathsOf } from "muster/titles.js";
+import { endsTemporaryRole, firstLine, pathsOf } from "muster/titles.js";
 import { capitalized, counted, forgeWords, mergeRequestLink, sentence, state } from "muster/words.js";
 
 /** @import { ActiveBatch, Lane, MergeRequest, Partition, Request, RequestGroup } from "muster/answers.js" */
@@ -40,8 +40,9 @@ function requestLine(request) {
     const { name, change } = firstLine(request);
     return [link(address, name, pathsOf(request)), " ", element("span", {}, request.is_rollback && "rollback ", change)];
   }
-  const effect = `${request.action === "grant" ? "gets" : "loses"} access to ${request.target_key}`;
-  return [link(address, request.subject_id), " ", element("span", {}, effect)];
+  const ofAccess = request.action === "grant" ? "gets access to" : "loses access to";
+  const effect = endsTemporaryRole(request) ? "loses the temporary role in" : ofAccess;
+  return [link(address, request.subject_id), " ", element("span", {}, `${effect} ${request.target_key}`)];
 }
 
 /** @param {RequestGroup} group @param {string} address of the whole list */

@@ -14,6 +14,10 @@ import { capitalized, PROPOSAL_STATES, REQUEST_STATES } from "muster/words.js";
 
 /** @type {Notice | null} */
 let shown = null;
+/** When the notice got its last news. */
+let shownAt = new Date();
+/** A later action of another person can outdate a success, so its notice ends. */
+const SUCCESS_MS = 60_000;
 
 /** @param {string} text @returns {Notice} */
 export function succeeded(text) {
@@ -39,6 +43,7 @@ export function underway(text, sent, note) {
 /** Replaces the notice. @param {Notice | null} notice */
 export function tell(notice) {
   shown = notice;
+  shownAt = new Date();
   showNotice();
 }
 
@@ -80,7 +85,9 @@ export async function readNotice() {
     if (!(error instanceof Refusal) || error.status !== 404) throw error;
     if (shown === notice) shown = null;
   }
-  return ends() !== before;
+  if (ends() === before) return false;
+  shownAt = new Date();
+  return true;
 }
 
 /** Such as "Merged: cart, mail. Rejected: pay." @param {Followed[]} sent */
@@ -100,7 +107,8 @@ function colourOf({ colour, sent = [], note }) {
 }
 
 export function showNotice() {
+  if (shown && colourOf(shown) === "good" && Date.now() - shownAt.getTime() > SUCCESS_MS) shown = null;
   const sent = shown?.sent ?? [];
-  fill("#done", shown && element("p", { class: `notice ${colourOf(shown)}` },
+  fill("#done", shown && element("p", { class: `notice ${colourOf(shown)}`, "data-time": shownAt.toLocaleTimeString() },
     sent.some((one) => one.colour) ? statesOf(sent) : linked(shown.text), shown.note && ` ${shown.note}`));
 }

@@ -4,7 +4,7 @@ import { go } from "muster/address.js";
 import { post, read } from "muster/api.js";
 import { arrow, changeList, valueList } from "muster/changes.js";
 import { ago, element, factList, link, linked, panel, row, rows, screenOf } from "muster/elements.js";
-import { commentInput, confirmThen, field, writingForm } from "muster/forms.js";
+import { commentInput, confirmThen, decidingForm, field } from "muster/forms.js";
 import { failed, succeeded } from "muster/notices.js";
 import { inboxRow, quoted } from "muster/proposals.js";
 import { approversInWords, counted, label, PROPOSAL_STATES, REQUEST_STATES, sentence } from "muster/words.js";
@@ -60,7 +60,7 @@ function decisionForm({ promotion_id, hash, services }) {
     element("button", { class: "danger", value: "deny" }, "Deny"),
   ];
 
-  const form = writingForm([covered, field("Comment", comment, "(optional; the requester sees it)")], buttons, async (verdict) => {
+  return decidingForm([covered, field("Comment", comment, "(optional; the requester sees it)")], buttons, async (verdict) => {
     const decide = async () => {
       /** @param {string | null} named @returns {Promise<Promotion>} */
       const send = (named) => post(`promotions/${promotion_id}/decisions`, { verdict, hash: named, comment: comment.value.trim() });
@@ -76,8 +76,6 @@ function decisionForm({ promotion_id, hash, services }) {
     const effect = element("p", {}, `A denial ends the promotion of ${count}. The requester does not learn why.`);
     confirmThen("Deny without a comment?", [effect], "Deny", decide);
   });
-  form.classList.add("decision");
-  return form;
 }
 
 /** @param {string} id */

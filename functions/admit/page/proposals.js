@@ -5,7 +5,7 @@ import { go, nextPage } from "muster/address.js";
 import { post, read, Refusal } from "muster/api.js";
 import { valueList, wholeChange } from "muster/changes.js";
 import { ago, element, factList, link, linked, panel, row, rows, screenOf, time } from "muster/elements.js";
-import { commentInput, confirmThen, field, writingForm } from "muster/forms.js";
+import { commentInput, confirmThen, decidingForm, field } from "muster/forms.js";
 import { includesMe, isMe, seesAll } from "muster/header.js";
 import { failed, succeeded } from "muster/notices.js";
 import { pauseInWords, reasonOf } from "muster/reasons.js";
@@ -112,7 +112,7 @@ function decisionForm(proposal) {
   ];
   const onlyDenial = !proposal.may_approve
     && element("p", { class: "notice" }, "Muster cannot confirm the rules now, so you can only deny. Tell an operator.");
-  const form = writingForm([onlyDenial, field("Comment", comment, "(optional; the requester sees it)")], buttons, async (verdict) => {
+  return decidingForm([onlyDenial, field("Comment", comment, "(optional; the requester sees it)")], buttons, async (verdict) => {
     const decide = async () => {
       const decision = { verdict, hash: proposal.hash, comment: comment.value.trim() };
       const { status } = await post(`proposals/${proposal.proposal_id}/decisions`, decision);
@@ -123,8 +123,6 @@ function decisionForm(proposal) {
     const effect = element("p", {}, "A denial ends the request. The requester does not learn why.");
     confirmThen("Deny without a comment?", [effect], "Deny", decide);
   });
-  form.classList.add("decision");
-  return form;
 }
 
 /** @param {Proposal} proposal an open one that the caller cannot decide @returns {string} */

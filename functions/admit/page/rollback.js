@@ -128,7 +128,8 @@ async function confirmPlan(wanted, query, isFirstPlan = true) {
   const reason = textInput("reason", "", { required: "", maxlength: "1000" });
   const effect = element("p", {}, approval && `${approversInWords(approval.needed, approval.approvers)} `,
     Boolean(approval?.needed) && "Nothing is held until then. ",
-    "The change goes first in the queue. Other changes of these keys stop until somebody ends the hold.");
+    "The change goes first in the queue. Until the hold ends, Muster rejects other changes of these keys, also those that wait now.",
+    verb !== "Hold" && " A waiting promotion of the present version ends too.");
   confirmThen(`${verb}?`, [...shown, effect, field("Reason", reason, "(jobs that the hold stops show it)")], verb, async () => {
     const request = { action: "change", subject_id, target_key, hold: true, sequence_of_place: true, reason: reason.value.trim() };
     // A deploy may have merged while the dialog was open.

@@ -74,6 +74,11 @@ export function pathsOf({ values }) {
   return values ? { title: values.map(({ path, key }) => `${path} ${key}`).join("\n") } : {};
 }
 
+/** Such a grant brings back the earlier role. @param {Intent} one */
+export function endsTemporaryRole({ action, requested_by }) {
+  return action === "grant" && requested_by === "muster:expiry";
+}
+
 /**
  * @param {Intent} one
  * @param {boolean} [isPersonKnown] the reader knows already for whom the access is
@@ -81,8 +86,7 @@ export function pathsOf({ values }) {
 export function titleOf(one, isPersonKnown = false) {
   if (one.action === "change") return withRepository(changeTitle(one), one);
   const whom = isPersonKnown ? "" : ` for ${one.subject_id}`;
-  // That grant brings back the earlier role.
-  const ofGrant = one.requested_by === "muster:expiry" ? "End of the temporary role in" : "Access to";
+  const ofGrant = endsTemporaryRole(one) ? "End of the temporary role in" : "Access to";
   return withRepository(`${one.action === "grant" ? ofGrant : "End of access to"} ${one.target_key}${whom}`, one);
 }
 

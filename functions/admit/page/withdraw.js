@@ -12,6 +12,8 @@ import { titleOf } from "muster/titles.js";
 /** @import { Part } from "muster/elements.js" */
 /** @import { Intent } from "muster/titles.js" */
 
+const HOLD_ENDS = " Its hold ends, so jobs can change its keys again.";
+
 /** @param {Intent} one a request or a proposal */
 export function ownTitle(one) {
   return titleOf(one, isMe(one.subject_id));
@@ -22,7 +24,7 @@ function outcomeOf(answer, name) {
   if ("decisions" in answer) return succeeded("The request is withdrawn.");
   if (answer.status === "CLOSED") return succeeded("Muster does not send this value again.");
 
-  const hold = answer.ends_hold ? " Its hold ends, so jobs can change its keys again." : "";
+  const hold = answer.ends_hold ? HOLD_ENDS : "";
   const older = answer.brings_back ? " The older request that it had replaced goes back into the queue." : "";
   if (answer.status === "WITHDRAWN") return succeeded(`The request is withdrawn.${hold}${older}`);
   const sent = { name, operation_id: answer.operation_id, isWithdrawal: true };
@@ -55,11 +57,11 @@ function sentAgain({ operation_id, values }) {
 
 /** As the request is now. @param {string} id */
 async function effectsOf(id) {
-  const { status, keeps_hold, brings_back = [] } = await read(`requests/${id}`, { view: "withdrawal" });
+  const { status, ends_hold, brings_back = [] } = await read(`requests/${id}`, { view: "withdrawal" });
   const effect = status === "IN_BATCH"
     ? "The request is already in a batch. If the batch merges, Muster undoes a grant, but no other request."
-    : `Muster will not make this change.${keeps_hold ? " Its hold ends, so jobs can change its keys again." : ""}`;
-  return [element("p", {}, effect), ...brings_back.map(sentAgain)];
+    : "Muster will not make this change.";
+  return [element("p", {}, effect, ends_hold && HOLD_ENDS), ...brings_back.map(sentAgain)];
 }
 
 /** @param {Request} request @returns {HTMLElement | null} nothing if the caller cannot withdraw it */

@@ -130,6 +130,7 @@ class AccessStory(Story):
         expect(page.locator("main li")).to_have_text([re.compile("^labwriter · no end")])
         notice(page).get_by_role("link").click()
         expect(page.get_by_role("heading", level=1)).to_contain_text("End of the temporary role in lab")
+        expect(self.open("olga", "queue").locator("main")).to_contain_text("ann@example.com loses the temporary role in lab")
 
     def a_role_for_another_person_can_return_too(self) -> None:
         """Dee may read the access of Eve, and Ann may not."""
@@ -167,6 +168,21 @@ class AccessStory(Story):
             page = self.open("ann", view)
             expect(page.get_by_role("region", name=UNFINISHED)).to_contain_text("denied by bob@example.com: Ask her owner.")
         look(page, "inbox with a denial")
+
+    def a_decision_on_a_withdrawn_request_shows_that_it_has_ended(self) -> None:
+        page = self.open("eve", "ask/lab")
+        page.get_by_label("Role").fill("admin")
+        page.get_by_label("Reason").fill("For a moment.")
+        proposal = send(page)
+
+        page = self.open("bob", f"proposals/{proposal}")
+        page.get_by_label("Comment").fill("Fine.")
+        page.request.delete(f"{self.url}/proposals/{proposal}", headers={"Authorization": f"Bearer {self.tokens['eve']}"})
+        page.get_by_role("button", name="Approve").click()
+        expect(page.get_by_role("heading", level=1)).to_contain_text("withdrawn")
+        expect(notice(page)).to_contain_text("nothing was done")
+        expect(page.get_by_role("button", name="Approve")).to_have_count(0)
+        self.forget_refusals()
 
     def the_second_owner_learns_that_the_first_has_decided(self) -> None:
         def keep(name: str) -> None:

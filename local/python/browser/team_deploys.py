@@ -1,6 +1,7 @@
 """Steps of team_test.py. Production inherits 1.0.0 of four services, and staging has 1.2.0. Dora has changed mail by hand."""
 
 import re
+import time
 
 from playwright.sync_api import Locator, Page, Route, expect
 
@@ -24,6 +25,8 @@ def search(page: Page, text: str) -> None:
 
 
 class DeployStory(Story):
+    deployed: str
+
     def deploy(self, service: str, tag: str, **more: object) -> str:
         edit = {"path": f"envs/prod/{service}/values.yaml", "at": ["image", "tag"], "set": tag, "create": True}
         return str(self.call("olga", "/requests", {"action": "change", "change": {"edits": [edit]}, **more})["operation_id"])
@@ -133,10 +136,32 @@ class DeployStory(Story):
             page.get_by_role("dialog").get_by_role("button", name="Withdraw").click()
             expect(page.get_by_role("heading", level=1)).to_contain_text("withdrawn")
         for tag in ("v62", "v63"):
-            self.wait_for(self.deploy("mail", tag), "MERGED")
+            self.deployed = self.deploy("mail", tag)
+            self.wait_for(self.deployed, "MERGED")
         open_view(page, "Activity")
         search(page, "v61")
         expect(page.locator("main li")).to_have_text([re.compile("^mail · prod · → v61.*withdrawn$")])
+
+    def a_rollback_and_its_withdrawal_say_what_they_do_and_a_success_ends(self) -> None:
+        with self.without_rounds():
+            page = self.open("olga", f"request/{self.deployed}")
+            dialog = page.get_by_role("dialog")
+            page.get_by_role("button", name="Roll back").click()
+            expect(dialog).to_contain_text("also those that wait now. A waiting promotion of the present version ends too.")
+            dialog.get_by_label("Reason").fill("It crashes.")
+            dialog.get_by_role("button", name="Roll back").click()
+            expect(notice(page)).to_contain_text("waits for its merge")
+
+            [hold] = self.call("olga", "/requests?status=WAITING")["requests"]
+            page = self.open("olga", f"request/{hold['operation_id']}")
+            page.get_by_role("button", name="Withdraw").click()
+            expect(page.get_by_role("dialog")).to_contain_text("Its hold ends")
+            page.get_by_role("dialog").get_by_role("button", name="Withdraw").click()
+            expect(notice(page)).to_have_attribute("data-time", re.compile("[0-9]"))
+
+        page.clock.set_system_time(time.time() + 120)
+        read_again(page)
+        expect(notice(page)).to_have_count(0)
 
     def the_notice_of_an_outage_is_as_new_as_the_values(self) -> None:
         """The journey has a real outage. Here the test adds one to the status."""

@@ -26,6 +26,7 @@ def main(arguments: list[str]) -> None:
             deploys.a_notice_does_not_outlast_a_rejection,
             deploys.an_owner_decides_once_for_a_promotion_of_two_services,
             deploys.a_withdrawal_names_the_older_value_and_keeps_its_title,
+            deploys.a_rollback_and_its_withdrawal_say_what_they_do_and_a_success_ends,
             deploys.the_notice_of_an_outage_is_as_new_as_the_values,
         )
         accesses = AccessStory(browser, url, tokens)
@@ -37,6 +38,7 @@ def main(arguments: list[str]) -> None:
             accesses.a_person_ends_only_her_temporary_role,
             accesses.a_role_for_another_person_can_return_too,
             accesses.a_denial_stays_in_view_and_a_refused_approval_is_not_green,
+            accesses.a_decision_on_a_withdrawn_request_shows_that_it_has_ended,
             accesses.the_second_owner_learns_that_the_first_has_decided,
             accesses.a_person_without_the_right_reads_that,
             accesses.a_notice_ends_with_the_session,

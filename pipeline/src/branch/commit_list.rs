@@ -36,13 +36,15 @@ impl CommitList {
         Ok(Self { is_cut: commits.len() >= LISTED_COMMITS_MAX, commits, ..Self::empty(start, head) })
     }
 
-    /// The list is not cut if the forge names a lost batch since `seen_at`, when `start` was the head. Its holds and expiries need its commit.
+    /// The list is not cut if it may have a lost batch, whose holds and expiries need its commit.
+    /// `seen_at`: when `start` was the head. Without that time, the forge would have to name all merges of the repository.
     pub async fn with_lost(relay: &Relay, project: &ProjectRef, start: &str, seen_at: Moment, head: &str) -> Result<Self, EffectError> {
         let mut list = Self::read(relay, project, start, head).await?;
-        if list.is_cut
-            && !lost_batches::merged_after(relay, project, seen_at, |_| true).await?.is_empty()
-            && relay.forge.is_on_target(project, start).await?
-        {
+        if !list.is_cut || !relay.forge.is_on_target(project, start).await? {
+            return Ok(list);
+        }
+
+        if seen_at == Moment::EPOCH || !lost_batches::merged_after(relay, project, seen_at, |_| true).await?.is_empty() {
             list.commits = Box::pin(Pages::completed(list.commits, project.at(&*relay.forge, head), start)).await?;
             list.is_cut = false;
         }

@@ -44,46 +44,49 @@ pub fn has_paused(partition: &Partition) -> bool {
     partition.pause_in_force().is_some_and(|pause| pause.cause == PauseCause::LostBatches)
 }
 
-/// The lost batches of a partition that is paused for them, or those that no read has reached yet; the newest first. Writes nothing.
+/// Some commits of the branch, and the lost batches among them; the newest first.
+pub struct Listed {
+    pub commits: Vec<Commit>,
+    pub batches: Vec<LostBatch>,
+}
+
+/// The lost batches that no read has passed yet, or else those for which the partition is paused. Writes nothing.
 ///
 /// # Errors
 /// If the database or the forge does not answer.
-pub async fn list(relay: &Relay, partition: &Partition) -> Result<Vec<LostBatch>, EffectError> {
-    let store = &relay.store;
+pub async fn list(relay: &Relay, partition: &Partition) -> Result<Listed, EffectError> {
     let project = ProjectRef::of(&partition.settings);
-    let (commits, since) = new_commits(relay, partition).await?;
-    let squashed = without_trailer(relay, &project, commits.iter().collect(), since).await?;
-    let lost = among(store, &commits, &squashed).await?;
-    // An operator has resumed the partition.
-    if let Some(newest) = lost.first()
-        && !has_paused(partition)
-        && pause_command(&partition.key, newest).is_recorded(store).await?
-    {
-        return Ok(Vec::new());
+    let position = branches::position(&relay.store, &project.path, &project.target_branch).await?;
+    let (start, seen_at) = match position.and_then(|position| Some((position.head_sha?, position.read_at))) {
+        Some((head, read_at)) => (Some(head), read_at),
+        None => (first_start(&relay.store, &project).await?, Moment::EPOCH),
+    };
+
+    let unread = with_batches(relay, &project, commits_after(relay, &project, start, seen_at).await?, seen_at).await?;
+    if !unread.batches.is_empty() || !has_paused(partition) {
+        return Ok(unread);
     }
-    Ok(lost)
+    with_batches(relay, &project, commits_after_backup(relay, &project).await?, Moment::EPOCH).await
 }
 
-/// The commits after the backup if the partition is paused for lost batches, or else after the position; the newest first.
-/// They came after the returned time. The forge lists them, because the database keeps only the newest commits of a branch.
-pub(super) async fn new_commits(relay: &Relay, partition: &Partition) -> Result<(Vec<Commit>, Moment), EffectError> {
-    let project = ProjectRef::of(&partition.settings);
-    let (mut start, mut since) = match branches::position(&relay.store, &project.path, &project.target_branch).await? {
-        Some(position) if has_paused(partition) && position.lost_after.is_some() => (position.lost_after, Moment::EPOCH),
-        Some(position) => (position.head_sha, position.read_at),
-        None => (None, Moment::EPOCH),
-    };
-    if start.is_none() {
-        start = first_start(&relay.store, &project).await?;
-        since = Moment::EPOCH;
-    }
-    let Some(start) = start else { return Ok((Vec::new(), since)) };
+/// The newest first. The position must have passed the lost batches. The database keeps only the newest commits, so the forge lists them.
+///
+/// # Errors
+/// If the database or the forge does not answer.
+pub async fn commits_after_backup(relay: &Relay, project: &ProjectRef) -> Result<Vec<Commit>, EffectError> {
+    let position = branches::position(&relay.store, &project.path, &project.target_branch).await?;
+    commits_after(relay, project, position.and_then(|position| position.lost_after), Moment::EPOCH).await
+}
 
-    let head = relay.forge.target_head(&project).await?;
-    if head == start {
-        return Ok((Vec::new(), since));
-    }
-    Ok((CommitList::with_lost(relay, &project, &start, since, &head).await?.commits, since))
+async fn commits_after(relay: &Relay, project: &ProjectRef, start: Option<String>, seen_at: Moment) -> Result<Vec<Commit>, EffectError> {
+    let Some(start) = start else { return Ok(Vec::new()) };
+    let head = relay.forge.target_head(project).await?;
+    Ok(if head == start { Vec::new() } else { CommitList::with_lost(relay, project, &start, seen_at, &head).await?.commits })
+}
+
+async fn with_batches(relay: &Relay, project: &ProjectRef, commits: Vec<Commit>, seen_at: Moment) -> Result<Listed, EffectError> {
+    let squashed = without_trailer(relay, project, commits.iter().collect(), seen_at).await?;
+    Ok(Listed { batches: among(&relay.store, &commits, &squashed).await?, commits })
 }
 
 /// A person's squash can drop the trailer, so only the forge knows which branch such a commit has merged. The commits came after `read_at`.

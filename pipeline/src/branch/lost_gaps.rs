@@ -2,27 +2,29 @@
 
 use model::ids::OperationId;
 use model::moment::Moment;
+use shared::StoreError;
 use shared::read::access::comparisons;
 use shared::read::access::recorded::{self, Recorded};
 use shared::read::partitions::Partition;
 use shared::read::sweep::unread;
+use shared::store::Store;
 use shared::transactions::access::adopt::{AccessState, Present};
 use shared::transactions::access::by_hand::{Committed, HandEdit};
 use shared::transactions::command::Command;
 use shared::transactions::values::record_lost::{Gaps, UnappliedExpiry};
 
 use crate::accesses::Recorder;
-use crate::forge::{ForgeError, ProjectRef};
+use crate::forge::{Commit, ForgeError, ProjectRef};
 use crate::relay::{EffectError, Relay};
 
-/// The commits since the backup, the oldest first.
+/// The gaps of these commits, in the opposite order.
 ///
 /// # Errors
-/// If the database or the forge does not answer.
-pub async fn of_commits(relay: &Relay, partition: &Partition) -> Result<Vec<(String, Gaps)>, EffectError> {
+/// The database did not answer.
+pub async fn of_commits(store: &Store, commits: Vec<Commit>) -> Result<Vec<(String, Gaps)>, StoreError> {
     let mut all = Vec::new();
-    for commit in super::lost_batches::new_commits(relay, partition).await?.0.into_iter().rev() {
-        let gaps = Gaps::of_commit(&relay.store, &commit.id).await?;
+    for commit in commits.into_iter().rev() {
+        let gaps = Gaps::of_commit(store, &commit.id).await?;
         all.push((commit.id, gaps));
     }
     Ok(all)

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::decide::claim::render::Members;
 use model::ids::OperationId;
-use model::paths::folders_above;
 use model::request::Change;
 use places::{Places, Wish};
 use shared::BoxFuture;
@@ -16,7 +15,6 @@ use super::read::Occasion;
 use super::reader::Reader;
 use crate::forge::{ForgeError, ProjectRef};
 use crate::relay::{EffectError, Relay};
-use crate::service_layouts::surroundings;
 use crate::sources::{matched_files_of_targets, paths_of};
 
 pub(crate) enum Followed {
@@ -65,12 +63,12 @@ pub(crate) fn follow_members<'a>(
                 reached = Box::pin(reader.reach_files(&files)).await;
             }
         }
-        if reached.is_ok() {
-            reached = Box::pin(reader.reach_surroundings(&changes)).await;
-        }
 
         match reached {
-            Ok(()) => Ok(Followed::Head(reader.head)),
+            Ok(()) => {
+                let awaited = Box::pin(reader.await_surroundings(members)).await?;
+                Ok(if awaited.is_empty() { Followed::Head(reader.head) } else { Followed::Awaited(awaited) })
+            }
             Err(error @ EffectError::Forge(ForgeError::Unread { .. })) => {
                 let awaited = Box::pin(reader.awaited_work(&files, members)).await?;
                 if awaited.is_empty() { Err(error) } else { Ok(Followed::Awaited(awaited)) }
@@ -80,35 +78,7 @@ pub(crate) fn follow_members<'a>(
     })
 }
 
-/// Moves the position to the head, and returns it. It does the work of the files that these changes edit, and of their surroundings.
-///
-/// # Errors
-/// As [`follow_files`](super::follow_files).
-pub async fn follow_changes(relay: &Relay, project: &ProjectRef, changes: &[&Change]) -> Result<String, EffectError> {
-    let paths = changes.iter().flat_map(|change| change.edits()).map(|file| file.path.clone()).collect();
-    let mut reader = Reader::at_head(relay, project, Occasion::Other).await?;
-    Box::pin(reader.reach_with_new_paths(Goal::Files(OwnFiles { paths: &paths, matches: None }))).await?;
-    Box::pin(reader.reach_surroundings(changes)).await?;
-    Ok(reader.head)
-}
-
 impl Reader<'_> {
-    /// The database says which files a doubt needs, so it must know the newest commits of the [`surroundings`].
-    async fn reach_surroundings(&mut self, changes: &[&Change]) -> Result<(), EffectError> {
-        let store = &self.relay.store;
-        let sets_values = changes.iter().any(|change| change.sets_values());
-        if !sets_values || unread::of_branch(store, &self.project.path, &self.project.target_branch).await?.is_empty() {
-            return Ok(());
-        }
-
-        let paths = surroundings(store, self.project, changes).await?;
-        if paths.is_empty() {
-            return Ok(());
-        }
-        let is_inside = |path: &str| folders_above(path).any(|folder| paths.contains(folder));
-        self.reach_with_new_paths(Goal::Files(OwnFiles { paths: &paths, matches: Some(&is_inside) })).await
-    }
-
     async fn reach_files(&mut self, files: &Files<'_>) -> Result<(), EffectError> {
         let matches = |path: &str| files.matches(path);
         self.reach_with_new_paths(Goal::Files(OwnFiles { paths: &files.paths, matches: Some(&matches) })).await

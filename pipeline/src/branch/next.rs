@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::paths::folders_above;
 use shared::read::sweep::unread::{Unread, WorkKind};
 
 use crate::forge::ForgeError;
@@ -20,6 +21,7 @@ const REFUSED_MIN_S: i64 = 300;
 /// The files of a request.
 #[derive(Clone, Copy)]
 pub(crate) struct OwnFiles<'f> {
+    /// A folder stands for each file in it.
     pub paths: &'f BTreeSet<String>,
     /// More files, such as those that a place with a wildcard matches.
     pub matches: Option<&'f (dyn Fn(&str) -> bool + Sync)>,
@@ -50,8 +52,8 @@ impl<'g> Goal<'g> {
     /// Whether the row names one of the files. Commits without a list name none.
     pub fn is_named_by(self, row: &Unread) -> bool {
         let Some(own) = self.own_files() else { return true };
-        self.needs_all_files(row)
-            || row.work.paths().any(|path| own.paths.contains(path) || own.matches.is_some_and(|matches| matches(path)))
+        let is_own = |path: &String| own.paths.contains(path) || folders_above(path).any(|folder| own.paths.contains(folder));
+        self.needs_all_files(row) || row.work.paths().any(|path| is_own(path) || own.matches.is_some_and(|matches| matches(path)))
     }
 
     /// While all files must be read again, any history may be out of date.

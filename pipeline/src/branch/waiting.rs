@@ -8,6 +8,7 @@ use shared::read::sweep::unread::Unread;
 
 use super::next::{Goal, OwnFiles, Run, is_unlisted, may_move};
 use super::reader::Reader;
+use crate::contents::at_paths;
 use crate::forge::ForgeError;
 use crate::relay::EffectError;
 
@@ -119,7 +120,10 @@ impl Reader<'_> {
     async fn is_concerned(&self, goal: Goal<'_>, row: &Unread, own: OwnFiles<'_>) -> Result<bool, EffectError> {
         if matches!(goal, Goal::History(_)) {
             // Only the list tells whether the commits have added a file that matches.
-            return Ok(own.matches.is_some() || !self.differing(row, own.paths).await?.is_empty());
+            let paths = Vec::from_iter(own.paths);
+            let at = |commit| self.project.at(&*self.relay.forge, commit);
+            return Ok(own.matches.is_some()
+                || at_paths(at(&row.work.before_sha), &paths).await? != at_paths(at(&row.work.after_sha), &paths).await?);
         }
         Ok(!self.possibly_moved(row, own.paths).await?.is_empty())
     }

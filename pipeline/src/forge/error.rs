@@ -4,7 +4,7 @@
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ForgeError {
     /// The effect of the call is unknown; ask again.
-    #[error("the forge could not be reached ({detail}); a later attempt may work")]
+    #[error("{} ({detail}); a later attempt may work", symptom.in_words())]
     Unreachable { symptom: Symptom, detail: String },
     #[error("the forge limits the rate of calls; Muster tries again in {retry_after_s} s")]
     RateLimited { retry_after_s: u64 },
@@ -57,5 +57,11 @@ impl ForgeError {
             self,
             Self::Unreachable { .. } | Self::RateLimited { .. } | Self::Busy { .. } | Self::Unread { .. } | Self::BranchInTheWay { .. }
         )
+    }
+}
+
+impl Symptom {
+    fn in_words(self) -> &'static str {
+        if self == Self::OutOfTime { "Muster has run out of time for its calls of the forge" } else { "the forge could not be reached" }
     }
 }

@@ -3,7 +3,7 @@
 //! A change must not alter what a hold protects, and a rollback must bring back what its environment had.
 
 mod doubts;
-pub(crate) mod new_doubts;
+mod new_doubts;
 mod new_holds;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use api::doubts::{Code, Doubt};
 use edits::images::ImageRef;
+use model::request::{ChangedPlace, FileEdit};
 use serde_json::Value;
 
 use super::overlays::documents_of;
@@ -70,6 +72,10 @@ fn renamed_by(kustomization: &str, item: &Value, objects: &[&Value], name: &str)
     paths.map(|path| targets().filter(|object| object.pointer(path).is_some_and(|image| has_name(image, name))).count()).sum()
 }
 
+pub(super) fn idle_entry(FileEdit { path, edit }: &FileEdit) -> Doubt {
+    Code::IgnoredField.because(format!("{} matches no image; correct the name of that entry", ChangedPlace(Some(edit)).in_words(path)))
+}
+
 /// Whether Muster knows all objects of the environment, and none has an image with this name when `path` applies its entries.
 pub(super) fn matches_nothing(name: &str, path: &str, layers: &[&File<'_>]) -> bool {
     let is_plain = !name.contains(['*', '[', '(']) && ImageRef::of(name).name == name;
@@ -95,7 +101,8 @@ pub(super) fn matches_nothing(name: &str, path: &str, layers: &[&File<'_>]) -> b
         for root in documents {
             let items = Vec::from_iter(Patch::items_of(root));
             let names_image = |item: &&Value| item["patch"].as_str().or(item.as_str()).is_some_and(|text| text.contains(name));
-            if OTHER_SOURCES.iter().any(|key| !root[*key].is_null()) || items.iter().any(names_image) {
+            // The entries of a component also meet the objects of the kustomization that uses it.
+            if root["kind"] == "Component" || OTHER_SOURCES.iter().any(|key| !root[*key].is_null()) || items.iter().any(names_image) {
                 return false;
             }
 

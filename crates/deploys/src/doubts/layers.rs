@@ -7,7 +7,7 @@ use edits::Action;
 use edits::images::KeyKind;
 use model::request::{ChangedPlace, FileEdit};
 
-use super::entries::matches_nothing;
+use super::entries::{idle_entry, matches_nothing};
 use super::unexplained;
 use crate::file::{File, Files};
 use crate::file_names::is_kustomization;
@@ -59,8 +59,7 @@ impl<'l, 'f> Layers<'l, 'f> {
             let layers: Vec<&File<'_>> = chain.files.iter().filter_map(|path| self.file(path)).collect();
             matches_nothing(name, &file.path, &layers)
         };
-        let place = ChangedPlace(Some(&file.edit)).in_words(&file.path);
-        chains.iter().all(is_idle).then(|| Code::IgnoredField.because(format!("{place} matches no image; correct the name of that entry")))
+        chains.iter().all(is_idle).then(|| idle_entry(file))
     }
 
     /// A doubt if the edit sets a version in a file that Kustomize ignores.

@@ -102,7 +102,7 @@ pub(super) fn is_unread(table: &Table, chains: &[&Chain], path: &str, edit: &Edi
 }
 
 /// Whether Muster is sure that the file has values of the environment's chart, and that no template reads this one.
-pub(super) fn chart_ignores(table: &Table, chain: &Chain, path: &str, place: &Edit) -> bool {
+pub(crate) fn chart_ignores(table: &Table, chain: &Chain, path: &str, place: &Edit) -> bool {
     let outlines = &table.known.outlines;
     let Some((chart_path, chart)) = chain.chart.as_deref().and_then(|chart| outlines.get_key_value(chart)) else { return false };
     let Some(templates) = &chart.templates else { return false };

@@ -65,7 +65,7 @@ impl Chain {
     }
 
     /// Where it would have a chart beside one of its files.
-    pub(crate) fn possible_charts(&self) -> BTreeSet<String> {
+    pub fn possible_charts(&self) -> BTreeSet<String> {
         self.files.iter().map(|path| chart_beside(path)).collect()
     }
 }

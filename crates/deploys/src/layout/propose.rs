@@ -10,7 +10,7 @@ use model::decide::values::stages::stage;
 
 use super::pattern::{ENVIRONMENT, REGION};
 use super::{ServiceLayout, folder_of, with_stars};
-use crate::file_names::is_kustomization;
+use crate::file_names::{KUSTOMIZATIONS, is_kustomization};
 use crate::table::{Known, Table, name_of_file};
 pub use coverage::{left_out, may_be_declared};
 
@@ -238,6 +238,13 @@ fn entries(table: &Table, own_paths: &BTreeSet<String>) -> Result<Vec<Files>, St
             shared.entry(name).or_default().insert(path);
         }
     }
+    // The kustomization of a base can rename an image, although it has no version.
+    for paths in shared.values_mut() {
+        let beside = paths.iter().flat_map(|path| KUSTOMIZATIONS.map(|name| format!("{}{name}", folder_of(path))));
+        let existing: Vec<&str> = beside.filter_map(|path| Some(table.known.outlines.get_key_value(&path)?.0.as_str())).collect();
+        paths.extend(existing);
+    }
+
     let mut entries = Vec::<Files>::new();
     let groups = Vec::from_iter(groups.values().map(|group| (group, common_sides(group))));
     for (file, common) in groups.iter().flat_map(|(group, common)| group.iter().map(move |file| (file, common))) {

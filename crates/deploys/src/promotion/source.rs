@@ -1,6 +1,7 @@
 //! Decides whether the source of a promotion has rolled its version back since the plan.
 //!
 //! A hold of another version counts too, because people set a hold when something is wrong. So does one that waits for an approval.
+//! A lower version counts, and so does an inherited one that Muster does not know to be this one or a newer one.
 //! A newer version does not count; with a hold, it must have a higher number. Nor does the rollback of a newer version, if it returns to
 //! this one or to a later one, or the removal of an override, if the source then inherits such a version.
 
@@ -69,12 +70,15 @@ fn taking_back(source: &PromotedVersion, since: Moment, history: &[&Landed], hol
     let mut watched = source.places.clone();
     for at in (0..later).rev() {
         let change = changes[at];
-        if change.new == Kept::Missing && inherited(source, &change.path, history).is_some_and(|value| has(&not_older, &value)) {
+        let is_inherited = change.new == Kept::Missing || is_empty(&change.new);
+        let gets = if is_inherited { inherited(source, change, history) } else { Some(change.new.clone()) };
+        if is_inherited && gets.as_ref().is_some_and(|value| has(&not_older, value) || is_higher(value) && !has_had(&changes, value)) {
             watched.extend(source.layers.iter().cloned());
             continue;
         }
 
-        let returns = change.is_hold && !is_higher(&change.new) || has_had(&changes[at + 1..], &change.new);
+        let is_lower = gets.and_then(|value| value.in_words()).is_some_and(|value| is_step_down(&source.version, &value));
+        let returns = is_inherited || is_lower || change.is_hold && !is_higher(&change.new) || has_had(&changes[at + 1..], &change.new);
         if returns && !has(&not_older, &change.new) {
             return Some(format!("{} has taken", if change.asked_by.is_empty() { "a commit" } else { &change.asked_by }));
         }
@@ -89,12 +93,12 @@ fn taking_back(source: &PromotedVersion, since: Moment, history: &[&Landed], hol
     Some(format!("{} {}", hold.asked_by, if hold.stage() == Stage::Proposed { "has asked to take" } else { "has taken" }))
 }
 
-/// What the files before this one give the source now. So a later rollback in one of them counts too.
-fn inherited(source: &PromotedVersion, path: &str, history: &[&Landed]) -> Option<Kept> {
-    let earlier = &source.layers[..source.layers.iter().position(|layer| layer.path == path)?];
+/// What the source gets now, after this change has removed its value or made it empty. So a later rollback in an earlier file counts too.
+fn inherited(source: &PromotedVersion, change: &Landed, history: &[&Landed]) -> Option<Kept> {
+    let earlier = &source.layers[..source.layers.iter().position(|layer| layer.path == change.path)?];
     let present = |layer: &FileEdit| changes_of(std::slice::from_ref(layer), history).first().map(|change| change.new.clone());
 
-    let value = earlier.iter().rev().filter_map(present).find(|value| *value != Kept::Missing)?;
+    let value = [change.new.clone()].into_iter().chain(earlier.iter().rev().filter_map(present)).find(|value| *value != Kept::Missing)?;
     if is_empty(&value) { earlier.first().filter(|layer| is_chart(&layer.path)).and_then(present).map(as_tag) } else { Some(value) }
 }
 

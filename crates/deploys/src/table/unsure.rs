@@ -3,13 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use edits::Edit;
+use edits::images::KeyKind;
 use model::decide::values::Kept;
 use model::paths::file_name;
 use serde_json::Value;
 
 use super::{Cell, Flaw, FlawCause, Key, Table, slot_of};
+use crate::app_version::is_empty;
 use crate::doubts::patches::{Patch, may_override};
-use crate::doubts::prints_other_number;
+use crate::doubts::{chart_ignores, prints_other_number};
 use crate::file_names::is_kustomization;
 use crate::layout::{Chain, folder_of};
 use crate::outline::{Outline, kustomize_image};
@@ -62,6 +64,9 @@ impl Table {
         }
         if let Some(other) = instead_of(self, &cell.chain, place, |path, place| self.value_at(keys, &cell.chain, path, place)) {
             return own(FlawCause::PreferredKey { key: name.clone(), other: edits::place(&other.at) });
+        }
+        if KeyKind::of_place(&place.at) == KeyKind::Tag && !is_empty(value) && chart_ignores(self, &cell.chain, path, place) {
+            return own(FlawCause::UnreadTag { key: name.clone() });
         }
         if matches!(value, Kept::Value(value) if prints_other_number(&cell.chain, place, value)) {
             return own(FlawCause::Number { key: name.clone() });

@@ -34,6 +34,8 @@ pub(crate) enum FlawCause {
     UnlistedFile,
     /// The templates take the other key instead.
     PreferredKey { key: String, other: String },
+    /// No template reads this tag.
+    UnreadTag { key: String },
     /// Helm prints this number in another form.
     Number { key: String },
 }
@@ -55,6 +57,7 @@ impl Flaw {
             | FlawCause::UnsureEntry
             | FlawCause::UnlistedFile
             | FlawCause::PreferredKey { .. }
+            | FlawCause::UnreadTag { .. }
             | FlawCause::Number { .. } => None,
         }
     }
@@ -91,6 +94,7 @@ impl Flaw {
             FlawCause::PreferredKey { key, other } => {
                 format!("Muster does not show {key} of {path}, because the templates prefer {other}, which has a value")
             }
+            FlawCause::UnreadTag { key } => format!("Muster does not show {key} of {path}, because no template of its chart reads it"),
             FlawCause::Number { key } => format!("Helm prints {key} of {path} in another form, as 1.1 for 1.10; put that tag in quotes"),
             FlawCause::UnappliedPatch { is_listed } => {
                 let cure =

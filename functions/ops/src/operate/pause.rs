@@ -144,9 +144,11 @@ async fn record_lost_commits(relay: &Relay, partition: &Partition, command: &Com
             "Muster must first record the commits that the database has lost, and could not finish: {error}. Resume again later"
         )),
     };
-    branch::head(relay, &ProjectRef::of(&partition.settings)).await.map_err(unfinished)?;
+    let project = ProjectRef::of(&partition.settings);
+    branch::head(relay, &project).await.map_err(unfinished)?;
 
-    let gaps = lost_gaps::of_commits(relay, partition).await.map_err(unfinished)?;
+    let commits = lost_batches::commits_after_backup(relay, &project).await.map_err(unfinished)?;
+    let gaps = lost_gaps::of_commits(&relay.store, commits).await?;
     if let Some(access) = lost_gaps::set_postponed_expiries(relay, partition, &gaps, command).await.map_err(unfinished)?.first() {
         let row = &access.row;
         return Err(Halt::refused(format!(

@@ -55,7 +55,8 @@ async fn trial(
     let settings = &partition.settings;
     let project = ProjectRef::of(settings);
     let places = settings.places();
-    let head = pipeline::branch::follow_changes(relay, &project, &[&change]).await?;
+    let paths = change.edits().iter().map(|file| file.path.as_str()).collect();
+    let head = pipeline::branch::follow_surroundings(relay, &project, &paths).await?;
 
     let mut members: Members = vec![(OperationId::new(), change)];
     let files = base(project.at(&*relay.forge, &head), &places, &members).await?;

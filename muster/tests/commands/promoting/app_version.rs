@@ -328,6 +328,15 @@ async fn a_preferred_key_with_any_name_counts_beside_a_subchart_and_a_helper_tha
 }
 
 #[tokio::test]
+async fn the_first_change_of_a_new_service_is_checked_by_its_chart() {
+    let shop = Shop::with_created(Some(ENTRY), created("apps/old", "1.1.0"), &[("apps/old/values-prod.yaml", NO_TAG)]).await;
+    let pod = ("apps/shop/templates/pod.yaml", "image: nginx:{{ .Values.release | default .Values.image.tag }}\n");
+    let own = format!("{}release: 5.0.0\n", tag("1.2.0"));
+    shop.commit(&[(CHART, "apiVersion: v2\nname: shop\nversion: 1.0.0\n"), pod, (PROD, &own)]).await;
+    shop.expect("olga", &format!("set {PROD} image.tag=1.4.0 --wait"), 1, "prefer release").await;
+}
+
+#[tokio::test]
 async fn a_commit_to_the_templates_or_to_the_edited_file_can_take_the_effect_of_an_open_batch() {
     let pod = "apps/shop/templates/pod.yaml";
     let image = "image: nginx:{{ .Values.release | default .Values.image.tag }}\n";

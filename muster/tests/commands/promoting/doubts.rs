@@ -300,6 +300,28 @@ async fn an_entry_matches_no_container_whose_image_a_patch_has_replaced() {
 }
 
 #[tokio::test]
+async fn an_entry_must_match_an_image_of_a_base_that_the_layout_lacks() {
+    let base = "apps/cart/base/kustomization.yaml";
+    let resources = "resources: [pod.yaml, service.yaml]\n";
+    let first = pod("cart", "r/cart:0.1.0");
+    let files = [
+        ("apps/cart/base/pod.yaml", first.as_str()),
+        ("apps/cart/base/service.yaml", "kind: Service\nmetadata: {name: cart}\n"),
+        (base, resources),
+        ("apps/cart/ENV/kustomization.yaml", "resources: [../base]\nimages: [{name: r/cart, newTag: VERSION}]\n"),
+    ];
+    let shop = Shop::with_entries("- files: 'apps/{service}/{environment}/kustomization.yaml'", &files).await;
+    shop.expect("olga", "set cart --env staging 2.1.0 --wait", 0, "").await;
+
+    let renaming = format!("{resources}images: [{{name: r/cart, newName: m/cart}}]\n");
+    for (kustomization, image) in [(renaming.as_str(), "r/cart:0.1.0"), (resources, "new/cart:0.1.0")] {
+        shop.commit(&[(base, kustomization), ("apps/cart/base/pod.yaml", &pod("cart", image))]).await;
+        shop.expect("olga", "set cart --env staging 2.2.0 --wait", 1, "matches no image").await;
+        shop.promote("olga", "cart --yes", 1, "matches no image").await;
+    }
+}
+
+#[tokio::test]
 async fn a_deploy_by_name_leaves_no_use_of_its_image_in_an_undeclared_file() {
     let shop = patched().await;
     let resources = ("apps/cart/base/kustomization.yaml", "resources: [pod.yaml, job.yaml]\n");

@@ -78,6 +78,9 @@ impl Recorder<'_> {
         let layout = stored.as_ref().and_then(|stored| stored.layout.as_ref());
 
         let own: Vec<&str> = paths.iter().copied().filter(|path| is_allowed(path, &partition.settings.allowed_prefixes)).collect();
+        if own.is_empty() {
+            return Ok(());
+        }
         let declared: Vec<String> =
             own.iter().filter(|path| layout.is_some_and(|layout| layout.needs(path))).map(ToString::to_string).collect();
         self.contents.read_texts(head, &declared).await?;
@@ -109,7 +112,7 @@ impl Recorder<'_> {
         let charts = outlines.keys().filter(|path| is_chart(path) && exists(path) && !is_copy(path)).cloned().collect();
         for (chart, templates) in Box::pin(read_templates(project.at(&*self.relay.forge, head), &charts, &earlier)).await? {
             if let Some(Some(outline)) = outlines.get_mut(&chart) {
-                outline.templates = Some(templates);
+                outline.set_templates(templates);
             }
         }
 

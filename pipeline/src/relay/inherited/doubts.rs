@@ -7,7 +7,7 @@ mod charts;
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::doubts::{Code, Doubt, Doubts, rejection};
-use deploys::doubts::{self, Environments, clears_tag, has_digest, is_of_one_service, other_uses};
+use deploys::doubts::{self, Environments, Overlay, clears_tag, has_digest, is_of_one_service, other_uses};
 use deploys::file::File;
 use deploys::inheritance::{Readers, Texts};
 use edits::Edit;
@@ -36,7 +36,7 @@ struct Edited<'e> {
     edits: Vec<&'e Edit>,
 }
 
-/// The members of one rendering. A usual change needs only its files, and costs no call of the forge.
+/// The members of one rendering. A usual change of values needs only its files, and costs no call of the forge.
 struct Check<'c> {
     relay: &'c Relay,
     scope: &'c DraftScope<'c>,
@@ -229,8 +229,12 @@ impl Check<'_> {
                 }
             }
         }
+        if edits.iter().all(|(_, file, _)| !Overlay::has_entry(file)) {
+            return Ok(());
+        }
 
-        for (number, doubt) in useless_entries(self.head, edits).await? {
+        let written = self.rendered.files.iter().filter_map(|file| Some((file.path.clone(), Ok(file.content.clone()?)))).collect();
+        for (number, doubt) in useless_entries(self.head, self.scope.places, edits, &written).await? {
             found[number].doubts.insert(doubt);
         }
         Ok(())

@@ -17,8 +17,8 @@ use super::compared_head;
 use super::paths::BasePaths;
 use crate::contents::exist;
 use crate::forge::{PathQuery, ProjectRef};
-use crate::relay::inherited::new_doubts::other_paths;
 use crate::relay::{EffectError, Relay};
+use crate::surroundings::{Surroundings, checked_files};
 
 /// Each commit costs a call or more. A batch that is further behind gets its own comparison.
 const COMMITS_MAX: usize = 10;
@@ -72,8 +72,7 @@ async fn questions(store: &Store, project: &ProjectRef, head: &str, batches: &[&
     let batch_heads: BTreeSet<String> = recent.into_iter().filter_map(|batch| batch.head_sha).collect();
     let landed = branches::unsettled_batches(store, path, target_branch).await?;
 
-    let mut questions = Vec::new();
-    let mut path_count = 0;
+    let mut comparable = Vec::new();
     for batch in batches {
         let (Some(start), Some(compared)) = (&batch.start_sha, compared_head(batch)) else { continue };
         // After a force-push, the stored commits begin again.
@@ -81,12 +80,21 @@ async fn questions(store: &Store, project: &ProjectRef, head: &str, batches: &[&
             continue;
         }
         let stored = branches::commits_after(store, path, target_branch, compared).await?;
-        let Some(mut commits) = commits_to_compare(&stored, compared, head, &batch_heads) else { continue };
+        let Some(commits) = commits_to_compare(&stored, compared, head, &batch_heads) else { continue };
 
         // A batch that has ended meanwhile may have lost its contents. It cannot be noted as fitting.
         let mut members = batch::kept_contents(store, batch.id).await?;
         add_names_to_grants(store, &mut members).await?;
-        let Some(paths) = BasePaths::of(&batch.layout.places(), &members, other_paths(store, batch, &members).await?) else { continue };
+        comparable.push((batch, start, compared, commits, members));
+    }
+    let edited = checked_files(comparable.iter().flat_map(|(.., members)| members).map(|(_, change)| change));
+    let surroundings = Surroundings::read(store, project, &edited).await?;
+
+    let mut questions = Vec::new();
+    let mut path_count = 0;
+    for (batch, start, compared, mut commits, members) in comparable {
+        let others = surroundings.of(&checked_files(members.iter().map(|(_, change)| change)));
+        let Some(paths) = BasePaths::of(&batch.layout.places(), &members, others) else { continue };
         // Only for a value it matters that it has gone away and come back.
         if !members.iter().any(|(_, change)| change.sets_values()) {
             commits.truncate(1);

@@ -144,6 +144,7 @@ pub struct RequestFilter {
 }
 
 /// `$rows` chooses rows of `operation`, in their order, by one index. The joins read one row each by a unique key.
+/// A request that its round has expelled was never in the merge request of that batch.
 macro_rules! select_requests {
     ($name:literal, $rows:expr) => {
         sql!(
@@ -163,7 +164,8 @@ macro_rules! select_requests {
                 'may_return', request.status = {OperationStatus::Closed} AND request.withdraw_requested_at IS NULL \
                     AND EXISTS (SELECT 1 FROM place_mark mark FORCE INDEX (PRIMARY) \
                     WHERE mark.operation_id = request.operation_id AND mark.may_return = 1)), \
-            CASE WHEN batch.mr_iid IS NOT NULL THEN JSON_OBJECT('iid', CAST(batch.mr_iid AS CHAR), 'url', batch.mr_url) END, \
+            CASE WHEN batch.mr_iid IS NOT NULL AND NOT (membership.outcome <=> {MemberOutcome::Expelled}) \
+                THEN JSON_OBJECT('iid', CAST(batch.mr_iid AS CHAR), 'url', batch.mr_url) END, \
             CASE WHEN binding.operation_id IS NOT NULL \
                 THEN JSON_OBJECT('status', ",
             state_of!("binding"),
@@ -172,6 +174,8 @@ macro_rules! select_requests {
             FROM (SELECT * FROM operation ",
             $rows,
             ") request LEFT JOIN merge_batch batch ON batch.id = request.batch_id \
+            LEFT JOIN merge_batch_member membership FORCE INDEX (PRIMARY) ON request.status = {OperationStatus::Rejected} \
+                AND membership.batch_id = request.batch_id AND membership.operation_id = request.operation_id \
             LEFT JOIN proposal FORCE INDEX (uk_proposal_operation) ON proposal.operation_id = request.operation_id \
             LEFT JOIN binding ON request.action <> {Action::Change} AND binding.subject_id = request.subject_id \
                 AND binding.target_key = request.target_key \

@@ -240,6 +240,7 @@ async fn a_withdrawal_says_whether_it_ends_a_hold() {
 
     for (at, ends_hold) in [(1, Value::Null), (0, json!(true))] {
         let id = sent.body["results"][at]["request"]["operation_id"].as_str().expect("an id");
+        assert_eq!(api.get(ALICE, &format!("/requests/{id}?view=withdrawal")).await.body["ends_hold"], ends_hold);
         if at == 0 {
             let batch = world.claimed("round").await;
             let _ = world.run(&begin_fail(batch, model::state::FailCause::Content)).await;

@@ -23,11 +23,15 @@ async fn a_round_rejects_a_wrong_change_whole_and_checks_no_grant() {
     }
     let mut role = json!({ "subject_id": "ann", "target_key": "db", "action": "grant" });
     role["change"] = json!({ "edits": [{ "path": "roles.yaml", "at": ["ann"], "set": "dev" }] });
-    journey.world.admitted(request(&role)).await;
+    let granted = journey.world.admitted(request(&role)).await;
     finish(&journey).await;
     for (operation, (path, text)) in wrong.iter().zip(files) {
         assert!(end_of(&journey, operation).await.starts_with("REJECTED edit_refused"), "{path}");
         assert_eq!(file(&journey, path), text);
+    }
+    for (operation, is_in_merge_request) in [(&wrong[0], false), (&granted, true)] {
+        let view = shared::read::admit::requests::request(&journey.relay.store, operation).await.expect("an answer").expect("a request");
+        assert_eq!(view.merge_request.is_some(), is_in_merge_request);
     }
     assert_eq!(file(&journey, "roles.yaml"), "anne: dev\nann: dev\n");
     role["change"]["edits"][0]["document"] = json!("Role/db");

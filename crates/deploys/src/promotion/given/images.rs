@@ -20,9 +20,9 @@ use crate::promotion::pairs::{Version, Writing};
 use crate::promotion::settings::is_setting;
 use crate::services::is_within;
 use crate::table::{Cell, Key, Line};
-use crate::versions::whole_value;
+use crate::versions::{whole_value, without_name};
 
-/// All keys of one image or chart.
+/// All keys of one image or chart, or of one of its [`variants`].
 pub(super) struct Image<'d> {
     name: String,
     /// Its name if a file that the caller may read has it, and else its key.
@@ -34,8 +34,16 @@ pub(super) struct Image<'d> {
 }
 
 impl Image<'_> {
+    fn is_chart(&self) -> bool {
+        self.versions.iter().any(|version| is_chart(&version.pair.to))
+    }
+
+    fn has_last_part(&self, name: &str) -> bool {
+        self.name.ends_with(&format!("/{name}"))
+    }
+
     fn keys(&self) -> impl Iterator<Item = String> {
-        self.versions.iter().map(|version| ChangedPlace(Some(&version.pair.to.edit)).key())
+        self.versions.iter().map(|version| key_of(version))
     }
 }
 
@@ -60,19 +68,17 @@ pub(super) fn choose<'d>(deploy: &'d Deploy<'_>, files: &Files<'_>) -> Result<Im
 
     let mut names: Vec<String> = images.iter().map(|image| image.shown.clone()).collect();
     for (name, image) in names.iter_mut().zip(&images) {
-        // A chart and an image can have one name.
-        if image.shown == image.name && images.iter().filter(|other| other.name == image.name).count() > 1 {
+        // A chart and an image can have one name, and the variants of an image do.
+        let is_alike = |other: &&Image<'_>| other.name == image.name || image.is_chart() && other.has_last_part(&image.name);
+        if image.shown == image.name && images.iter().filter(is_alike).count() > 1 {
             *name = image.keys().next().unwrap_or_else(|| image.shown.clone());
         }
     }
 
     if let Some(typed) = deploy.given.image {
         let is_exact = |image: &Image<'_>| image.name == typed || image.shown == typed || image.keys().any(|key| key == typed);
-        if images.iter().any(is_exact) {
-            images.retain(is_exact);
-        } else {
-            images.retain(|image| image.name.ends_with(&format!("/{typed}")));
-        }
+        let has_exact_image = images.iter().any(|image| is_exact(image) && !image.is_chart());
+        images.retain(|image| is_exact(image) || !has_exact_image && image.has_last_part(typed));
     }
     let is_meant = deploy.given.image.is_some() || !has_only_guessed_parts(deploy);
     match images.pop() {
@@ -125,13 +131,12 @@ fn all<'d>(deploy: &'d Deploy<'_>, files: &Files<'_>) -> Vec<Image<'d>> {
 
     let mut by_name = BTreeMap::<(String, bool), (String, Vec<&Version>)>::new();
     for version in versions.iter().filter(|version| !is_beside_tag(version, &versions)) {
-        let key = ChangedPlace(Some(&version.pair.to.edit)).key();
-        by_name.entry((name_of(version, files), is_chart(&version.pair.to))).or_insert((key, Vec::new())).1.push(version);
+        by_name.entry((name_of(version, files), is_chart(&version.pair.to))).or_insert((key_of(version), Vec::new())).1.push(version);
     }
 
     // The job may mean such an image, so it must not get the only other one.
     for line in deploy.table.lines.iter().filter(|line| is_only_elsewhere(deploy, line)) {
-        let has_key = versions.iter().any(|version| ChangedPlace(Some(&version.pair.to.edit)).key() == line.row.key);
+        let has_key = versions.iter().any(|version| key_of(version) == line.row.key);
         if line.part.is_some() || !has_key {
             let image = line.cells.iter().find_map(|cell| deploy.table.known.version(deploy.table.key(cell))?.image.clone());
             let key = line.row.key.clone();
@@ -139,23 +144,59 @@ fn all<'d>(deploy: &'d Deploy<'_>, files: &Files<'_>) -> Vec<Image<'d>> {
         }
     }
 
-    let mut undeclared = BTreeMap::new();
+    let mut undeclared = Vec::new();
     for Key { path, place, .. } in undeclared_keys(deploy) {
         let tag = place.clone().map(|edit| FileEdit { path: path.clone(), edit });
-        undeclared.extend(tag.and_then(|tag| Some((image_at(&tag, std::slice::from_ref(path), files)?, tag.path))));
+        undeclared.extend(tag.and_then(|tag| Some((image_at(&tag, std::slice::from_ref(path), files)?, tag))));
     }
 
     let is_readable = |name: &str| files.values().flatten().any(|file| (deploy.may_read)(file.path) && file.text.contains(name));
     let mut images = Vec::new();
     for ((name, _), (key, versions)) in by_name {
-        images.push(Image {
-            shown: if is_readable(&name) { name.clone() } else { key.replace(&format!("={name}]"), "=*]") },
-            undeclared: undeclared.get(&name).cloned(),
-            name,
-            versions,
-        });
+        for versions in variants(versions, files) {
+            let key = versions.first().map_or_else(|| key.clone(), |version| key_of(version));
+            let stays = undeclared.iter().find(|(image, tag)| *image == name && !versions.iter().any(|own| overrides_subchart(own, tag)));
+            images.push(Image {
+                shown: if is_readable(&name) { name.clone() } else { key.replace(&format!("={name}]"), "=*]") },
+                undeclared: stays.map(|(_, tag)| tag.path.clone()),
+                name: name.clone(),
+                versions,
+            });
+        }
     }
     images
+}
+
+fn key_of(version: &Version) -> String {
+    ChangedPlace(Some(&version.pair.to.edit)).key()
+}
+
+/// Keys of one image that have different tags in one region may be variants, such as `1.4-alpine` beside `1.4`. So a job must choose.
+fn variants<'v>(versions: Vec<&'v Version>, files: &Files<'_>) -> Vec<Vec<&'v Version>> {
+    let mut by_region = BTreeMap::<&[String], BTreeSet<String>>::new();
+    let mut by_key = BTreeMap::<String, BTreeSet<String>>::new();
+    for version in &versions {
+        let value = read(&version.pair.to, files).ok().filter(|value| !is_empty(value)).and_then(|value| value.in_words());
+        let tag =
+            value.and_then(|value| Some(without_name(&key_of(version), &value).trim_start_matches(':').split('@').next()?.to_owned()));
+        by_region.entry(&version.sides[1]).or_default().extend(tag.clone());
+        by_key.entry(key_of(version)).or_default().extend(tag);
+    }
+    if by_region.values().all(|tags| tags.len() < 2) {
+        return vec![versions];
+    }
+
+    let mut by_tags = BTreeMap::<&BTreeSet<String>, Vec<&Version>>::new();
+    for version in versions {
+        by_tags.entry(&by_key[&key_of(version)]).or_default().push(version);
+    }
+    by_tags.into_values().collect()
+}
+
+/// As `cart.image.tag` does with `image.tag` in `charts/cart/values.yaml`.
+fn overrides_subchart(version: &Version, tag: &FileEdit) -> bool {
+    let subchart = tag.path.strip_suffix("/values.yaml").and_then(|folder| folder.rsplit_once("/charts/"));
+    subchart.is_some_and(|(_, name)| key_of(version) == format!("{name}.{}", ChangedPlace(Some(&tag.edit)).key()))
 }
 
 /// The version of the tag takes its digest along.
@@ -199,5 +240,5 @@ fn name_of(version: &Version, files: &Files<'_>) -> String {
         [.., Step::Item(pairs), Step::Key(_)] => pairs.get("name").and_then(|name| name.as_str()).map(str::to_owned),
         _ => None,
     };
-    named.filter(|name| !name.is_empty()).or(of_item).unwrap_or_else(|| ChangedPlace(Some(&version.pair.to.edit)).key())
+    named.filter(|name| !name.is_empty()).or(of_item).unwrap_or_else(|| key_of(version))
 }

@@ -116,7 +116,7 @@ fn an_overlay_gets_the_version_where_it_wins() {
 fn a_job_names_one_of_several_images_and_each_use_of_it_changes() {
     let shared =
         "image: {repository: r/shop, tag: v1}\njob: {image: {repository: r/shop, tag: v1}}\ndb: {image: {repository: redis, tag: '7'}}";
-    let texts = [("shop/values.yaml", shared), ("shop/pre.yaml", "image: {tag: v2}")];
+    let texts = [("shop/values.yaml", shared), ("shop/pre.yaml", "image: {tag: v1}")];
     for words in ["shop pre v3", "shop pre v3 hop"] {
         assert_eq!(planned(HELM, &texts, words), Err(Unplanned::Image(vec!["r/shop".to_owned(), "redis".to_owned()])));
     }
@@ -268,4 +268,26 @@ fn a_refusal_has_the_new_name_of_an_image_only_for_a_reader_of_its_file() {
         let refused = planned_for(readable, &layout, &[BASE, base, own], "shop pre v3");
         assert!(matches!(&refused, Err(Unplanned::Refused(why)) if why.ends_with(advice)), "{refused:?}");
     }
+}
+
+#[test]
+fn a_job_chooses_between_keys_of_one_image_that_have_different_tags() {
+    let texts = [("shop/pre.yaml", "one: {image: {repository: r/shop, tag: 1-alpine}}\ntwo: {image: {repository: r/shop, tag: 1-slim}}")];
+    for words in ["shop pre 2-slim", "shop pre 2-slim r/shop"] {
+        assert_eq!(planned(HELM, &texts, words), Err(Unplanned::Image(vec!["one.image.tag".to_owned(), "two.image.tag".to_owned()])));
+    }
+    assert_eq!(planned(HELM, &texts, "shop pre 2-slim two.image.tag").unwrap(), "shop/pre.yaml two.image.tag=2-slim");
+}
+
+#[test]
+fn an_umbrella_overrides_the_tag_of_its_subchart_and_that_name_may_mean_the_chart() {
+    let layout = HELM.replace("files: [", "files: ['{service}/Chart.yaml', ");
+    let texts = [
+        ("shop/Chart.yaml", "name: shop\ndependencies: [{name: cart, version: 1.0.0}]"),
+        ("shop/charts/cart/values.yaml", "image: {repository: r/cart, tag: v0}"),
+        ("shop/pre.yaml", "cart: {image: {repository: r/cart, tag: v1}}"),
+    ];
+    assert_eq!(planned(&layout, &texts, "shop pre v2 r/cart").unwrap(), "shop/pre.yaml cart.image.tag=v2");
+    let names = vec!["dependencies[name=cart].version".to_owned(), "r/cart".to_owned()];
+    assert_eq!(planned(&layout, &texts, "shop pre v2 cart"), Err(Unplanned::Image(names)));
 }

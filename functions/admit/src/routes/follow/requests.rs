@@ -77,6 +77,10 @@ async fn add_values(store: &Store, sight: &Sight<'_>, requests: &mut [RequestAns
     Ok(())
 }
 
+async fn is_hold_in_force(store: &Store, request: &RequestView) -> Result<bool, StoreError> {
+    Ok(request.action == Action::Change && marks::holds(store).await?.iter().any(|hold| hold.operation_id == request.operation_id))
+}
+
 /// The older changes that Muster sends again if this request is withdrawn now.
 async fn brought_back(store: &Store, sight: &Sight<'_>, request: &RequestView) -> Result<Vec<ReplacedChange>, StoreError> {
     if request.action != Action::Change {
@@ -112,10 +116,12 @@ pub(crate) async fn show(state: &AdmitState, caller: &Caller, id: &str, http: &R
 
     let only_follows_end = !is_seen && request.action != Action::Change;
     let mut details = details(state, &sight, &request).await?;
+    let mut ends_hold = false;
     if is_for_withdrawal && may_withdraw(&sight, &request).is_ok() {
+        ends_hold = is_hold_in_force(&state.store, &request).await.map_err(problems::store)?;
         details.brings_back = brought_back(&state.store, &sight, &request).await.map_err(problems::store)?;
     }
-    let mut shown = redact::request(&sight, request, details);
+    let mut shown = RequestAnswer { ends_hold, ..redact::request(&sight, request, details) };
     if only_follows_end {
         redact::followed_end(&mut shown);
     }
@@ -150,9 +156,8 @@ pub(crate) async fn withdraw(state: &AdmitState, caller: &Caller, id: &str) -> A
     }
     may_withdraw(&sight, &request).map_err(problems::refused)?;
     let brings_back = brought_back(&state.store, &sight, &request).await.map_err(problems::store)?;
+    let ends_hold = is_hold_in_force(&state.store, &request).await.map_err(problems::store)?;
     let operation = request.operation_id;
-    let holds = if request.action == Action::Change { marks::holds(&state.store).await.map_err(problems::store)? } else { Vec::new() };
-    let ends_hold = holds.iter().any(|hold| hold.operation_id == operation);
     let transaction = Withdraw { operation: operation.clone(), actor: caller.principal.clone(), ending: WaitingEnd::Withdrawn };
     let outcome = caller.run(state, &transaction).await?;
     // The round makes the batch again, or sends again a value that the change has replaced.

@@ -5,7 +5,7 @@ use std::time::Instant;
 use api::ops::checks::Check;
 use model::message::restrictions::Restrictions;
 use model::state::Action;
-use pipeline::branch::lost_batches::{self, LostBatch};
+use pipeline::branch::lost_batches::{self, Listed, LostBatch};
 use pipeline::branch::lost_gaps;
 use pipeline::relay::{EffectError, Relay};
 use shared::StoreError;
@@ -23,7 +23,7 @@ const REQUESTS_MAX: usize = 200;
 /// One failed check for each lost batch, the oldest first.
 pub(super) async fn examine(relay: &Relay, partition: &Partition, stop_at: Instant) -> Result<Vec<Check>, StoreError> {
     let name = format!("restore.{}", partition.key);
-    let (lost, gaps) = match lost_and_gaps(&relay.until(stop_at), partition).await {
+    let Listed { commits, batches: lost } = match lost_batches::list(&relay.until(stop_at), partition).await {
         Ok(found) => found,
         Err(EffectError::Forge(error)) if lost_batches::has_paused(partition) => {
             return Ok(vec![Check::failed(
@@ -44,18 +44,11 @@ pub(super) async fn examine(relay: &Relay, partition: &Partition, stop_at: Insta
     for batch in lost.iter().take(BATCHES_MAX).rev() {
         checks.push(Check::failed(&name, format!("the database has lost commit {}: {}", batch.commit.id, work_of(batch)), &todo));
     }
-    checks.extend(gaps.into_iter().map(|gap| Check::failed(&name, gap, &todo)));
-    Ok(checks)
-}
-
-/// The lost batches, and what Muster could not record of them.
-async fn lost_and_gaps(relay: &Relay, partition: &Partition) -> Result<(Vec<LostBatch>, Vec<String>), EffectError> {
-    let lost = lost_batches::list(relay, partition).await?;
-    if !lost_batches::has_paused(partition) {
-        return Ok((lost, Vec::new()));
+    if lost_batches::has_paused(partition) {
+        let gaps = unrestored::in_words(&relay.store, partition, &lost_gaps::of_commits(&relay.store, commits).await?).await?;
+        checks.extend(gaps.into_iter().map(|gap| Check::failed(&name, gap, &todo)));
     }
-    let gaps = lost_gaps::of_commits(relay, partition).await?;
-    Ok((lost, unrestored::in_words(&relay.store, partition, &gaps).await?))
+    Ok(checks)
 }
 
 /// The message in one line, without the ids of its requests.

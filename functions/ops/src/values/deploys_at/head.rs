@@ -9,6 +9,7 @@ use api::values::NoValue;
 use model::moment::Moment;
 use pipeline::branch;
 use pipeline::forge::{Commit, ProjectRef};
+use pipeline::past::Pages;
 use pipeline::relay::Relay;
 use serde_json::Value;
 use shared::read::partitions::Partition;
@@ -46,8 +47,8 @@ pub(super) async fn at(relay: &Relay, partition: &Partition, time: &str) -> Answ
             return Ok(PastHead { records_since: Some(after.map_or(now, |first| first.at).to_rfc3339()), ..head });
         }
         Around { before: Some(before), after: Some(after) } if before.commit != after.commit => {
-            let between =
-                relay.forge.commits_between(&project, &before.commit, &after.commit).await.map_err(|error| unread(error.into()))?;
+            let listed = Pages::default().after(project.at(&*relay.forge, &after.commit), &before.commit, false).await;
+            let between = listed.map_err(|error| unread(error.into()))?.unwrap_or_default();
             let commit = by_dates(&between, &after.commit, time).unwrap_or(&before.commit).to_owned();
             // A head that Muster knows only from a batch may lie on an earlier target branch.
             if !relay.forge.is_on_target(&project, &commit).await.map_err(|error| unread(error.into()))? {

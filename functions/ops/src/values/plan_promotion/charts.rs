@@ -54,7 +54,7 @@ pub(super) async fn add_doubts(
     for (number, (_, plan)) in plans.iter().enumerate() {
         edits.extend(plan.edits.iter().filter_map(|file| Some((number, file, texts.get(&file.path)?.as_deref().ok()?))));
     }
-    let of_overlays = useless_entries(at, edits).await?;
+    let of_overlays = useless_entries(at, &reach.home.settings.places(), edits, &BTreeMap::new()).await?;
     for (number, doubt) in of_overlays {
         plans[number].1.doubts.insert(doubt);
     }

@@ -71,7 +71,8 @@ fn deploys_shows_the_app_version_only_if_the_templates_take_it() {
     assert_eq!(shown(HELM, &chart(USUAL, shared)), (vec!["v1".to_owned(), "1.0.0".to_owned()], String::new()));
 
     let (values, warning) = shown(HELM, &chart(FIXED, shared));
-    assert!(values.len() == 2 && !values.contains(&"1.0.0".to_owned()) && warning.contains("set a tag"), "{values:?} {warning}");
+    assert!(values.len() == 1 && !["1.0.0", "v1"].contains(&values[0].as_str()), "{values:?}");
+    assert!(warning.contains("set a tag") && warning.contains("image.tag of shop/pre.yaml, because no template"), "{warning}");
 }
 
 #[test]

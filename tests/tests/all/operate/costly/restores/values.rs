@@ -80,6 +80,22 @@ async fn a_lost_hold_behind_more_commits_than_a_list_has_is_in_force() {
 }
 
 #[tokio::test]
+async fn during_a_second_restore_the_doctor_lists_only_its_batches() {
+    let (journey, copy) = with_backup().await;
+    deploy(&journey, 42).await;
+    let journey = restore(journey, copy).await;
+    resume(&journey).await;
+    let copy = backup(&journey.world).await;
+    deploy(&journey, 43).await;
+
+    let journey = with_database(journey, copy).0;
+    journey.forge.inject(Fault::broken("GET", "repository/compare").times(1_000));
+    journey.sweep().await;
+    let named = lost(&journey).await;
+    assert!(pauses(&journey).await == 2 && named.len() == 1 && named[0].contains("v43"), "{named:?}");
+}
+
+#[tokio::test]
 async fn each_hold_stays_and_is_named_if_a_later_commit_of_muster_has_its_key() {
     let journey = shop().await;
     let passed = land(&journey, hold(&[("tag", "v39")])).await;
