@@ -170,14 +170,14 @@ class AccessStory(Story):
         look(page, "inbox with a denial")
 
     def a_decision_on_a_withdrawn_request_shows_that_it_has_ended(self) -> None:
-        page = self.open("eve", "ask/lab")
+        page = self.open("ann", "ask/lab")
         page.get_by_label("Role").fill("admin")
         page.get_by_label("Reason").fill("For a moment.")
         proposal = send(page)
 
         page = self.open("bob", f"proposals/{proposal}")
         page.get_by_label("Comment").fill("Fine.")
-        page.request.delete(f"{self.url}/proposals/{proposal}", headers={"Authorization": f"Bearer {self.tokens['eve']}"})
+        page.request.delete(f"{self.url}/proposals/{proposal}", headers={"Authorization": f"Bearer {self.tokens['ann']}"})
         page.get_by_role("button", name="Approve").click()
         expect(page.get_by_role("heading", level=1)).to_contain_text("withdrawn")
         expect(notice(page)).to_contain_text("nothing was done")

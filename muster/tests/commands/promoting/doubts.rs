@@ -316,7 +316,7 @@ async fn an_entry_must_match_an_image_of_a_base_that_the_layout_lacks() {
     let renaming = format!("{resources}images: [{{name: r/cart, newName: m/cart}}]\n");
     for (kustomization, image) in [(renaming.as_str(), "r/cart:0.1.0"), (resources, "new/cart:0.1.0")] {
         shop.commit(&[(base, kustomization), ("apps/cart/base/pod.yaml", &pod("cart", image))]).await;
-        shop.expect("olga", "set cart --env staging 2.2.0 --wait", 1, "matches no image").await;
+        shop.expect("olga", "set cart --env staging 2.2.0 --image r/cart --wait", 1, "matches no image").await;
         shop.promote("olga", "cart --yes", 1, "matches no image").await;
     }
 }

@@ -61,6 +61,9 @@ pub struct RequestView {
     /// It was replaced. If no later change of its places lands, Muster sends its value again, and `superseded_by` names that request.
     #[serde(default, deserialize_with = "truth")]
     pub may_return: bool,
+    /// It belongs to a promotion.
+    #[serde(default, deserialize_with = "truth")]
+    pub is_promoted: bool,
     /// It is FAILED, and its hold is still in force.
     #[serde(skip)]
     pub keeps_hold: bool,
@@ -161,6 +164,7 @@ macro_rules! select_requests {
                 'settled_at', DATE_FORMAT(request.settled_at, {RFC_3339}), 'changes_access', request.changes, \
                 'sequence', request.sequence, 'superseded_by', request.superseded_by, 'requester', request.requester, \
                 'reason', request.reason, 'clearance', request.clearance, 'proposal_id', proposal.proposal_id, \
+                'is_promoted', EXISTS (SELECT 1 FROM promotion_part FORCE INDEX (PRIMARY) WHERE promotion_part.id = request.operation_id), \
                 'may_return', request.status = {OperationStatus::Closed} AND request.withdraw_requested_at IS NULL \
                     AND EXISTS (SELECT 1 FROM place_mark mark FORCE INDEX (PRIMARY) \
                     WHERE mark.operation_id = request.operation_id AND mark.may_return = 1)), \

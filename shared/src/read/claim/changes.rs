@@ -76,10 +76,10 @@ const LIST_LASTING_NAMES: &str = sql!(
     STRAIGHT_JOIN spelling FORCE INDEX (PRIMARY) ON spelling.kind = {Spelling::Subject} AND spelling.folded = asked.name \
     STRAIGHT_JOIN binding other FORCE INDEX (PRIMARY) ON other.subject_id = spelling.spelled AND other.target_key = request.target_key \
     STRAIGHT_JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = other.granted_by_operation_id \
-    LEFT JOIN operation expiring FORCE INDEX (PRIMARY) ON expiring.operation_id = expired.granted_by_operation_id \
     WHERE request.requested_by = 'muster:expiry' AND other.status = {AccessStatus::Active} \
         AND (other.expires_at IS NULL OR other.expires_at > CURRENT_TIMESTAMP(6)) \
-        AND (granted.created_at <= COALESCE(expiring.settled_at, expiring.created_at) OR NOT granted.code <=> 'adopted')"
+        AND (NOT granted.code <=> 'adopted' OR granted.created_at <= (SELECT COALESCE(expiring.settled_at, expiring.created_at) \
+            FROM operation expiring FORCE INDEX (PRIMARY) WHERE expiring.operation_id = expired.granted_by_operation_id))"
 );
 
 const READ_RENDERED_VALUES: &str = "/* changes.read_rendered_values */ \

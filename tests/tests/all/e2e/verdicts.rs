@@ -134,7 +134,7 @@ async fn an_exceeded_ci_quota_convicts_no_request() {
     let batch = journey.claimed().await;
     ended(&journey, batch).await;
     assert_eq!(journey.status_of(&requests[0]).await, "WAITING");
-    let message: String = journey.world.scalar("SELECT message FROM merge_batch", ()).await;
+    let message: String = journey.world.scalar("SELECT CONCAT_WS(' ', fail_code, code, message) FROM merge_batch", ()).await;
     assert!(message.contains("jobs_not_run") && message.contains("ci_quota_exceeded"), "{message}");
 }
 

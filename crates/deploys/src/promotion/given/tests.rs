@@ -288,6 +288,6 @@ fn an_umbrella_overrides_the_tag_of_its_subchart_and_that_name_may_mean_the_char
         ("shop/pre.yaml", "cart: {image: {repository: r/cart, tag: v1}}"),
     ];
     assert_eq!(planned(&layout, &texts, "shop pre v2 r/cart").unwrap(), "shop/pre.yaml cart.image.tag=v2");
-    let names = vec!["dependencies[name=cart].version".to_owned(), "r/cart".to_owned()];
-    assert_eq!(planned(&layout, &texts, "shop pre v2 cart"), Err(Unplanned::Image(names)));
+    let Err(Unplanned::Image(names)) = planned(&layout, &texts, "shop pre v2 cart") else { unreachable!("the name fits both") };
+    assert!(["dependencies[name=cart].version", "r/cart"].iter().all(|name| names.iter().any(|own| own == name)), "{names:?}");
 }

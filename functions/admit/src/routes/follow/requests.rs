@@ -1,10 +1,13 @@
 //! `GET /requests`, `GET` and `DELETE /requests/{operation_id}`.
 
+use std::collections::BTreeMap;
+
 use adapters::Request;
 use adapters::problem::Problem;
 use api::accesses::ReturningAccess;
 use api::lists::Listed;
 use api::requests::{Details, ReplacedChange, RequestAnswer, RequestPage, Withdrawn};
+use api::sent_promotions::PartOf;
 use deploys::summary::summary;
 use http::StatusCode;
 use model::access_layout::attributes::attributes;
@@ -56,17 +59,26 @@ async fn page_of(state: &AdmitState, sight: &Sight<'_>, items: Vec<RequestView>,
 
 /// Requests that the caller may see, as a list has them.
 pub(crate) async fn listed(store: &Store, sight: &Sight<'_>, items: Vec<RequestView>) -> Result<Vec<RequestAnswer>, StoreError> {
+    let promotions = promotions_of(store, &items).await?;
     let mut requests: Vec<_> = items.into_iter().map(|request| redact::request(sight, request, Details::default())).collect();
-    add_values(store, sight, &mut requests).await?;
+    add_values(store, sight, promotions, &mut requests).await?;
     Ok(requests)
 }
 
-async fn add_values(store: &Store, sight: &Sight<'_>, requests: &mut [RequestAnswer]) -> Result<(), StoreError> {
+async fn promotions_of(store: &Store, requests: &[RequestView]) -> Result<BTreeMap<String, PartOf>, StoreError> {
+    let ids: Vec<&str> = requests.iter().filter(|one| one.is_promoted).map(|one| one.operation_id.as_str()).collect();
+    promotions::by_ids(store, &ids).await
+}
+
+async fn add_values(
+    store: &Store,
+    sight: &Sight<'_>,
+    mut promotions: BTreeMap<String, PartOf>,
+    requests: &mut [RequestAnswer],
+) -> Result<(), StoreError> {
     let changes = requests.iter().filter(|one| one.action == Action::Change).map(|one| one.operation_id.as_str()).collect();
     let mut found = asked_values(store, sight, &changes).await?;
     let rollbacks = rollbacks_among(store, &found).await?;
-    let of_changes: Vec<&str> = requests.iter().filter(|one| one.action == Action::Change).map(|one| one.operation_id.as_str()).collect();
-    let mut promotions = promotions::by_ids(store, &of_changes).await?;
     for request in requests {
         request.promotion = promotions.remove(&request.operation_id);
         let asked = found.remove(&request.operation_id).unwrap_or_default();
@@ -121,11 +133,12 @@ pub(crate) async fn show(state: &AdmitState, caller: &Caller, id: &str, http: &R
         ends_hold = is_hold_in_force(&state.store, &request).await.map_err(problems::store)?;
         details.brings_back = brought_back(&state.store, &sight, &request).await.map_err(problems::store)?;
     }
+    let promotions = promotions_of(&state.store, std::slice::from_ref(&request)).await.map_err(problems::store)?;
     let mut shown = RequestAnswer { ends_hold, ..redact::request(&sight, request, details) };
     if only_follows_end {
         redact::followed_end(&mut shown);
     }
-    add_values(&state.store, &sight, std::slice::from_mut(&mut shown)).await.map_err(problems::store)?;
+    add_values(&state.store, &sight, promotions, std::slice::from_mut(&mut shown)).await.map_err(problems::store)?;
     answer::ok(&shown)
 }
 
