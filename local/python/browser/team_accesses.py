@@ -90,19 +90,21 @@ class AccessStory(Story):
         length.select_option(label="1 hour")
         expect(page.locator(".outlook")).to_contain_text("This role lasts longer already.")
         assert not is_valid(length)
-        page.route("**/requests/batch", lambda route: route.fulfill(json={"results": [], "afterwards": []}), times=1)
+        page.route("**/requests/batch", lambda route: route.fulfill(json={"results": [], "afterwards": []}))
         length.select_option(label="4 hours")
         expect(page.locator("form")).to_contain_text("This takes away what would return: writer.")
         expect(page.locator(".outlook")).not_to_contain_text("then writer")
-        with page.expect_request("**/requests/batch"):
-            page.route("**/requests/batch", lambda route: route.abort(), times=1)
+        page.unroute_all(behavior="wait")
+        page.route("**/requests/batch", lambda route: route.abort())
+        with page.expect_event("requestfailed"):
             length.select_option(label="Another length")
             page.get_by_label("Number").fill("3")
         expect(page.locator("form")).to_contain_text("This may take away what would return: writer.")
+        page.unroute_all(behavior="wait")
         length.select_option(label="2 hours")
         expect(page.locator(".outlook")).to_contain_text(", then writer.")
         expect(page.locator("form")).not_to_contain_text("away what would return")
-        self.errors[-1].remove("Failed to load resource: net::ERR_FAILED")
+        self.errors[-1][:] = [error for error in self.errors[-1] if error != "Failed to load resource: net::ERR_FAILED"]
         page.get_by_label("Reason").fill("The migration takes longer.")
         page = self.open("bob", f"proposals/{send(page)}")
         for side in ("Now", "After the approval"):

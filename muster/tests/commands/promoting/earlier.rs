@@ -15,7 +15,15 @@ impl Shop {
     pub(super) async fn watched_time(&self) -> String {
         self.expect("olga", "adopt -m read", 0, "").await;
         let time = self.now().await;
-        self.expect("olga", "adopt -m read", 0, "").await;
+        // Only a sweep stores the time of a read that finds nothing new.
+        let world = &self.journey.world;
+        let is_read = format!("branch_position WHERE read_at > '{}'", time.trim_end_matches('Z'));
+        muster_tests::deadline::until("a later read", async || {
+            world.sql("UPDATE branch_position SET swept_at = NULL", ()).await;
+            self.journey.sweep().await;
+            (world.count(&is_read).await > 0).then_some(())
+        })
+        .await;
         time
     }
 
