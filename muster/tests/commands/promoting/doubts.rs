@@ -318,6 +318,8 @@ async fn an_entry_must_match_an_image_of_a_base_that_the_layout_lacks() {
         shop.commit(&[(base, kustomization), ("apps/cart/base/pod.yaml", &pod("cart", image))]).await;
         shop.expect("olga", "set cart --env staging 2.2.0 --image r/cart --wait", 1, "matches no image").await;
         shop.promote("olga", "cart --yes", 1, "matches no image").await;
+        let rollback = "rollback apps/cart/staging/kustomization.yaml images[name=r/cart].newTag --yes";
+        shop.expect("olga", rollback, 1, "matches no image").await;
     }
 }
 

@@ -216,7 +216,7 @@ impl Check<'_> {
         Ok(())
     }
 
-    /// Only in declared files. A rollback returns to a state that has run.
+    /// Only in declared files.
     async fn add_of_overlays(&self, found: &mut [Found<'_>]) -> Result<(), EffectError> {
         let Some(layout) = self.layout.and_then(|stored| stored.layout.as_ref()) else { return Ok(()) };
         let mut edits = Vec::new();
@@ -224,7 +224,7 @@ impl Check<'_> {
             let (_, change) = one.member;
             for file in change.edits() {
                 let text = self.base.get(&file.path).and_then(|base| base.text.as_ref()?.as_deref().ok());
-                if !change.is_rollback() && layout.declared(&file.path).is_some() {
+                if layout.declared(&file.path).is_some() {
                     edits.extend(text.map(|text| (number, file, text)));
                 }
             }
