@@ -1,5 +1,7 @@
 """Finds the facts that allow Muster to refuse a promotion or a deploy. One without such a fact is plain, and must land."""
 
+import itertools
+
 from helm_judge.record import Commit, Deploy, Promotion, Record, Rollback
 from helm_judge.service import Cell, Version, build_number
 
@@ -9,6 +11,7 @@ ROLLED_BACK = "a rolled-back version"
 NO_VERSION = "an empty tag without a chart"
 MISNAMED = "a patch with another name"
 ALIAS = "a YAML alias"
+LOWERED = "a lower version in the source"
 FAILED = "a failed pipeline"
 
 
@@ -78,4 +81,11 @@ def while_waiting(record: Record, deploy: Deploy) -> str | None:
             return HOLD if isinstance(step, Rollback) else HOTFIX
         if isinstance(deploy, Promotion) and isinstance(step, Rollback) and step.paths & set(service.chain(deploy.source)):
             return ROLLED_BACK
-    return None
+    return LOWERED if isinstance(deploy, Promotion) and has_lower_source(record, deploy) else None
+
+
+def has_lower_source(record: Record, promotion: Promotion) -> bool:
+    """Since the plan, the source has run an older build than the promotion copies."""
+    later = itertools.takewhile(lambda rendering: rendering is not promotion.planned_on, reversed(record.renderings))
+    cells = [Cell(promotion.source, image) for image in promotion.images]
+    return any(build_number(rendering[cell].tag) < build_number(promotion.planned_on[cell].tag) for rendering in later for cell in cells)

@@ -79,6 +79,14 @@ pub(super) fn choose<'d>(deploy: &'d Deploy<'_>, files: &Files<'_>) -> Result<Im
         let is_exact = |image: &Image<'_>| image.name == typed || image.shown == typed || image.keys().any(|key| key == typed);
         let has_exact_image = images.iter().any(|image| is_exact(image) && !image.is_chart());
         images.retain(|image| is_exact(image) || !has_exact_image && image.has_last_part(typed));
+
+        // A key does not select the keys that have another tag, unless it stands for a name that the caller may not read.
+        for image in images.iter_mut().filter(|image| image.shown != typed) {
+            let groups = by_tags(image.versions.clone(), files, str::to_owned);
+            if let Some(own) = groups.into_iter().find(|group| group.iter().any(|version| key_of(version) == typed)) {
+                image.versions = own;
+            }
+        }
     }
     let is_meant = deploy.given.image.is_some() || !has_only_guessed_parts(deploy);
     match images.pop() {
@@ -171,14 +179,18 @@ fn key_of(version: &Version) -> String {
     ChangedPlace(Some(&version.pair.to.edit)).key()
 }
 
-/// Keys of one image that have different tags in one region may be variants, such as `1.4-alpine` beside `1.4`. So a job must choose.
+/// Tags of one image that differ in more than their numbers may be variants, such as `1.4-alpine` beside `1.4`. So a job must choose.
 fn variants<'v>(versions: Vec<&'v Version>, files: &Files<'_>) -> Vec<Vec<&'v Version>> {
+    by_tags(versions, files, |tag| tag.trim_start_matches('v').chars().filter(|c| c.is_alphabetic()).collect())
+}
+
+/// The keys whose tags have the same `form`. Regions may differ, so they stay together unless one region has two forms.
+fn by_tags<'v>(versions: Vec<&'v Version>, files: &Files<'_>, form: fn(&str) -> String) -> Vec<Vec<&'v Version>> {
     let mut by_region = BTreeMap::<&[String], BTreeSet<String>>::new();
     let mut by_key = BTreeMap::<String, BTreeSet<String>>::new();
     for version in &versions {
         let value = read(&version.pair.to, files).ok().filter(|value| !is_empty(value)).and_then(|value| value.in_words());
-        let tag =
-            value.and_then(|value| Some(without_name(&key_of(version), &value).trim_start_matches(':').split('@').next()?.to_owned()));
+        let tag = value.and_then(|value| without_name(&key_of(version), &value).trim_start_matches(':').split('@').next().map(form));
         by_region.entry(&version.sides[1]).or_default().extend(tag.clone());
         by_key.entry(key_of(version)).or_default().extend(tag);
     }
@@ -186,11 +198,11 @@ fn variants<'v>(versions: Vec<&'v Version>, files: &Files<'_>) -> Vec<Vec<&'v Ve
         return vec![versions];
     }
 
-    let mut by_tags = BTreeMap::<&BTreeSet<String>, Vec<&Version>>::new();
+    let mut groups = BTreeMap::<&BTreeSet<String>, Vec<&Version>>::new();
     for version in versions {
-        by_tags.entry(&by_key[&key_of(version)]).or_default().push(version);
+        groups.entry(&by_key[&key_of(version)]).or_default().push(version);
     }
-    by_tags.into_values().collect()
+    groups.into_values().collect()
 }
 
 /// As `cart.image.tag` does with `image.tag` in `charts/cart/values.yaml`.

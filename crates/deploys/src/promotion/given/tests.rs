@@ -271,12 +271,17 @@ fn a_refusal_has_the_new_name_of_an_image_only_for_a_reader_of_its_file() {
 }
 
 #[test]
-fn a_job_chooses_between_keys_of_one_image_that_have_different_tags() {
+fn a_job_chooses_between_keys_of_one_image_that_have_different_variants() {
     let texts = [("shop/pre.yaml", "one: {image: {repository: r/shop, tag: 1-alpine}}\ntwo: {image: {repository: r/shop, tag: 1-slim}}")];
     for words in ["shop pre 2-slim", "shop pre 2-slim r/shop"] {
         assert_eq!(planned(HELM, &texts, words), Err(Unplanned::Image(vec!["one.image.tag".to_owned(), "two.image.tag".to_owned()])));
     }
     assert_eq!(planned(HELM, &texts, "shop pre 2-slim two.image.tag").unwrap(), "shop/pre.yaml two.image.tag=2-slim");
+
+    let builds = texts[0].1.replace("1-alpine", "1.3.0").replace("1-slim", "1.2.0");
+    let texts = [(texts[0].0, builds.as_str())];
+    assert_eq!(planned(HELM, &texts, "shop pre 1.4.0").unwrap(), "shop/pre.yaml one.image.tag=1.4.0; shop/pre.yaml two.image.tag=1.4.0");
+    assert_eq!(planned(HELM, &texts, "shop pre 1.4.0 two.image.tag").unwrap(), "shop/pre.yaml two.image.tag=1.4.0");
 }
 
 #[test]
