@@ -87,5 +87,10 @@ def while_waiting(record: Record, deploy: Deploy) -> str | None:
 def has_lower_source(record: Record, promotion: Promotion) -> bool:
     """Since the plan, the source has run an older build than the promotion copies."""
     later = itertools.takewhile(lambda rendering: rendering is not promotion.planned_on, reversed(record.renderings))
-    cells = [Cell(promotion.source, image) for image in promotion.images]
-    return any(build_number(rendering[cell].tag) < build_number(promotion.planned_on[cell].tag) for rendering in later for cell in cells)
+    had = [(image, rendering[Cell(promotion.source, image)]) for rendering in later for image in promotion.images]
+    # No tool renders the version between two merges of one turn.
+    chain = set(record.service.chain(promotion.source))
+    had += [asked for step in promotion.later if step.has_landed and step.paths & chain for asked in step.versions.items()]
+
+    copied = {image: promotion.planned_on[Cell(promotion.source, image)] for image in promotion.images}
+    return any(image in copied and build_number(version.tag) < build_number(copied[image].tag) for image, version in had)
