@@ -1033,8 +1033,8 @@
 - id: S-expiry-lasting-name
   what: "an expiry leaves the own access of a linked name"
   statement: changes.list_lasting_names
-  text: "granted.created_at <= COALESCE(expiring.settled_at, expiring.created_at)"
-  replacement: "FALSE"
+  text: "granted.created_at <= (SELECT"
+  replacement: "FALSE AND granted.created_at <= (SELECT"
   killers: [places::expiring::an_expiry_leaves_the_permanent_entry_of_a_login_that_was_linked_meanwhile]
 
 - id: S-leaver-grant
