@@ -9,7 +9,7 @@ use deploys::outline::Outline;
 use model::request::FileEdit;
 use places::Places;
 
-use crate::contents::{file_ids, texts};
+use crate::contents::texts_at;
 use crate::forge::{At, ForgeResult};
 
 /// Muster follows the bases of a kustomization so deep.
@@ -26,16 +26,12 @@ pub async fn useless_entries(
     written: &Texts,
 ) -> ForgeResult<Vec<(usize, Doubt)>> {
     edits.retain(|(_, file, _)| Overlay::has_entry(file));
-    let mut overlays = BTreeMap::new();
-    for (_, file, text) in &edits {
-        overlays.entry(&file.path).or_insert_with(|| Overlay::of(&file.path, text));
-    }
+    let edited: BTreeMap<&String, &str> = edits.iter().map(|(_, file, text)| (&file.path, *text)).collect();
+    let overlays: BTreeMap<_, _> = edited.iter().map(|(path, text)| (*path, Overlay::of(path, text))).collect();
+    let components = texts_at(at, &overlays.values().flat_map(|overlay| &overlay.components).cloned().collect()).await?;
 
-    let components = read(at, overlays.values().flat_map(|overlay| &overlay.components).collect()).await?;
-
-    let kustomizations = edits.iter().map(|(_, file, text)| (&file.path, *text)).collect::<BTreeMap<_, _>>();
-    let texts =
-        with_inputs(at, kustomizations.into_iter().map(|(path, text)| (path.clone(), Ok(text.to_owned()))).collect(), written).await?;
+    let kustomizations = edited.iter().map(|(path, text)| ((*path).clone(), Ok((*text).to_owned()))).collect();
+    let texts = with_inputs(at, kustomizations, written).await?;
     let resources: BTreeMap<_, _> = overlays.keys().map(|path| (*path, Resources::of(path, &texts, places))).collect();
 
     let mut doubts = Vec::new();
@@ -57,7 +53,7 @@ async fn with_inputs(at: At<'_>, mut new: Texts, written: &Texts) -> ForgeResult
         }
         let inputs: BTreeSet<String> = new.iter().flat_map(|(path, text)| inputs_of(path, text.as_deref().unwrap_or_default())).collect();
         all.append(&mut new);
-        new = read(at, inputs.iter().filter(|path| !all.contains_key(*path)).collect()).await?;
+        new = texts_at(at, &inputs.into_iter().filter(|path| !all.contains_key(path)).collect()).await?;
     }
     Ok(all)
 }
@@ -67,16 +63,9 @@ async fn with_inputs(at: At<'_>, mut new: Texts, written: &Texts) -> ForgeResult
 /// # Errors
 /// The forge did not answer.
 pub async fn read_components(at: At<'_>, outlines: Vec<&mut Outline>) -> ForgeResult<()> {
-    let components = read(at, outlines.iter().flat_map(|outline| &outline.components).collect()).await?;
+    let components = texts_at(at, &outlines.iter().flat_map(|outline| &outline.components).cloned().collect()).await?;
     for outline in outlines {
         outline.read_components(&components);
     }
     Ok(())
-}
-
-/// Those that exist.
-async fn read(at: At<'_>, paths: BTreeSet<&String>) -> ForgeResult<Texts> {
-    let ids = Vec::from_iter(file_ids(at, &Vec::from_iter(paths)).await?);
-    let found = texts(at, &ids).await?;
-    Ok(ids.into_iter().map(|(path, _)| path).zip(found).collect())
 }

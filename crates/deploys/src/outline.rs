@@ -205,11 +205,16 @@ impl Outline {
     }
 }
 
+/// The files, folders and addresses on which a kustomization builds, as it names them.
+pub(crate) fn resources_of(kustomization: &[Value]) -> impl Iterator<Item = &str> {
+    let lists = kustomization.iter().flat_map(|root| [&root["resources"], &root["bases"]]);
+    lists.filter_map(Value::as_array).flatten().filter_map(Value::as_str)
+}
+
 /// Only the folders outside its own one. So it has no address, which may contain a password.
 fn bases(path: &str, kustomization: &[Value]) -> Vec<String> {
-    let lists = kustomization.iter().flat_map(|document| ["resources", "bases"].map(|key| document[key].as_array())).flatten();
     let absolute = |relative: &str| Some(path_from(path, relative)? + "/");
-    lists.flatten().filter_map(Value::as_str).filter(|text| text.starts_with("..")).filter_map(absolute).collect()
+    resources_of(kustomization).filter(|text| text.starts_with("..")).filter_map(absolute).collect()
 }
 
 fn add_named_files(value: &Value, names: &mut BTreeSet<String>) {

@@ -14,7 +14,7 @@ use crate::file::{File, Files};
 use crate::file_names::is_kustomization;
 use crate::layout::{folder_of, path_from};
 use crate::leaves::name_of;
-use crate::outline::{is_set_by_kustomize, kustomize_image};
+use crate::outline::{is_set_by_kustomize, kustomize_image, resources_of};
 use crate::table::slot_of;
 
 /// What the outline of a kustomization keeps of one patch.
@@ -89,8 +89,7 @@ pub(super) fn has_unlisted_resources(layers: &[&File<'_>]) -> bool {
             .any(|file| file.path == resource || is_kustomization(file.path) && folder_of(file.path).trim_end_matches('/') == resource)
     };
     layers.iter().filter(|file| is_kustomization(file.path)).any(|file| {
-        let lists = file.documents().unwrap_or_default().iter().flat_map(|root| [&root["resources"], &root["bases"]]);
-        let mut resources = lists.filter_map(Value::as_array).flatten().filter_map(Value::as_str);
+        let mut resources = resources_of(file.documents().unwrap_or_default());
         resources.any(|relative| !path_from(file.path, relative).is_some_and(|path| is_listed(&path)))
     })
 }

@@ -7,7 +7,6 @@ use edits::Format;
 use model::request::FileEdit;
 use model::secrets::Patterns;
 use places::Places;
-use serde_json::Value;
 
 use super::entries::{idle_entry, matches_nothing};
 use super::overlays::documents_of;
@@ -16,7 +15,7 @@ use crate::file::File;
 use crate::file_names::{KUSTOMIZATIONS, is_kustomization};
 use crate::inheritance::Texts;
 use crate::layout::path_from;
-use crate::outline::kustomize_image;
+use crate::outline::{kustomize_image, resources_of};
 
 /// Muster does not follow a kustomization with more resources and patches.
 const INPUTS_MAX: usize = 100;
@@ -24,8 +23,7 @@ const INPUTS_MAX: usize = 100;
 /// The paths at which a kustomization can have its resources, and then its patches. Empty for any other file.
 pub fn inputs_of(path: &str, text: &str) -> Vec<String> {
     let documents = if is_kustomization(path) { documents_of(text) } else { Vec::new() };
-    let lists = documents.iter().flat_map(|root| [&root["resources"], &root["bases"]]).filter_map(Value::as_array);
-    let resources = lists.flatten().filter_map(Value::as_str).filter(|resource| !resource.contains([':', '?']));
+    let resources = resources_of(&documents).filter(|resource| !resource.contains([':', '?']));
 
     let mut relative = Vec::new();
     for resource in resources {

@@ -95,7 +95,10 @@ impl Table {
 
         // The table has no outline of a file that its reader may not read.
         let outlines = &self.known.outlines;
-        let settings = outlines.get(chain.chart.as_ref()?)?.settings.get(path).filter(|_| outlines.contains_key(path))?;
+        if !outlines.contains_key(path) {
+            return None;
+        }
+        let settings = outlines.get(chain.chart.as_ref()?)?.settings.get(path)?;
         settings.get(&name).map(|has_value| Value::Bool(*has_value))
     }
 

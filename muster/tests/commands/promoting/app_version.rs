@@ -306,7 +306,7 @@ async fn a_key_that_the_templates_prefer_stops_each_command_and_passes_no_hold()
 }
 
 #[tokio::test]
-async fn a_preferred_key_with_any_name_counts_beside_a_subchart_and_a_helper_that_gets_the_map() {
+async fn a_preferred_key_with_any_name_counts_beside_a_subchart_and_a_helper() {
     let mut files = created("apps/shop", "1.1.0");
     for (_, text) in &mut files {
         *text = text.replace(".Values.image.tag | default", "(.Values.global).release | default .Values.image.tag | default");
@@ -337,7 +337,7 @@ async fn the_first_change_of_a_new_service_is_checked_by_its_chart() {
 }
 
 #[tokio::test]
-async fn a_commit_to_the_templates_or_to_the_edited_file_can_take_the_effect_of_an_open_batch() {
+async fn a_commit_to_a_template_or_to_the_edited_file_can_end_an_open_batch() {
     let pod = "apps/shop/templates/pod.yaml";
     let image = "image: nginx:{{ .Values.release | default .Values.image.tag }}\n";
     let values = |more: &str| format!("{}a: 1\nb: 1\nc: 1\nd: 1\n{more}", tag("1.2.0"));

@@ -5,7 +5,7 @@ use mysql_async::prelude::Queryable;
 use shared::read::operate::status::status;
 
 #[tokio::test]
-async fn a_request_that_leaves_its_batch_during_the_read_does_not_look_like_an_idle_partition() {
+async fn a_batch_that_fails_during_the_read_does_not_leave_an_idle_status() {
     let world = World::with_waiting(1).await;
     let store = world.store_patient(2);
     let before = status(&store).await.expect("a status").partitions.remove(0);

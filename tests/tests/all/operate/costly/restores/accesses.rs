@@ -104,7 +104,7 @@ async fn a_withdrawn_revoke_does_not_take_a_lost_expiry_with_it() {
 }
 
 #[tokio::test]
-async fn a_lost_expiry_that_waits_for_a_request_is_found_behind_more_commits_than_the_database_keeps() {
+async fn resume_sets_a_postponed_expiry_behind_a_thousand_commits() {
     let journey = team().await;
     let copy = backup(&journey.world).await;
     land(&journey, admin_for_a_time("omar")).await;
