@@ -38,7 +38,7 @@ impl Surroundings {
             for path in chain.paths().filter(|path| edited.contains(path.as_str())) {
                 let inputs = chain.paths().filter_map(|path| outlines.get(path)).flat_map(Outline::inputs);
                 let own = found.0.entry(path.clone()).or_insert_with(|| [SERVICES_FILE.to_owned()].into());
-                own.extend(chain.paths().chain(inputs).cloned().chain(chain.possible_charts()));
+                own.extend(chain.paths().chain(inputs).cloned().chain(chain.possible_charts()).chain(chain.possible_kustomizations()));
             }
         }
         Ok(found)

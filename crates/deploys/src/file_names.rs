@@ -9,7 +9,7 @@ pub(crate) const CHART: &str = "Chart.yaml";
 const LOCKS: [(&str, &str); 2] = [(CHART, "Chart.lock"), ("requirements.yaml", "requirements.lock")];
 pub(crate) const KUSTOMIZATIONS: [&str; 2] = ["kustomization.yaml", "kustomization.yml"];
 
-pub(crate) fn is_kustomization(path: &str) -> bool {
+pub fn is_kustomization(path: &str) -> bool {
     KUSTOMIZATIONS.contains(&file_name(path))
 }
 

@@ -15,9 +15,9 @@ use serde_json::Value;
 use crate::app_version::is_empty;
 use crate::file::{File, Files};
 use crate::layout::{Chain, ServiceLayout, last_with};
-use crate::outline::kustomize_image;
+use crate::outline::{Outline, kustomize_image};
 use crate::preferred::{candidates, has_value, overrides, value_in};
-use crate::table::{Cell, Key, Known, Layers, Table};
+use crate::table::{Cell, Key, KeysByFile, Known, Layers, Table};
 use crate::versions::{whole_value, without_name};
 
 /// The declared services that read some files.
@@ -39,6 +39,11 @@ impl Readers {
             let place = Some(place_of(edit.clone()));
             self.known.keys.push(Key { path: path.to_owned(), name, place, value: Kept::Missing, is_requested: true });
         }
+    }
+
+    /// Adds the patches that the layout lacks.
+    pub fn add_patches(&mut self) {
+        self.paths.extend(self.known.outlines.values().flat_map(Outline::patch_files).cloned());
     }
 
     /// What the environments get from these texts.
@@ -125,6 +130,12 @@ fn overrides_of(table: &Table, hold: &Mark, environment: &str) -> usize {
     overridden.filter(|key| holds_key(hold, &table.known.keys[**key])).count()
 }
 
+/// Whether a kustomization or a patch that the table has not applied may override this key.
+fn has_unlisted_override(table: &Table, keys: &KeysByFile, key: &Key, environment: &str) -> bool {
+    let mut cells = cells_with(table, key).filter(|cell| cell.chain.environment == environment);
+    cells.any(|cell| table.kustomization_against(cell).is_some() || table.patch_over(cell, keys).is_some())
+}
+
 /// Whether a later file has `null`, a text or a list in place of a map above this key. Helm then drops the key with its map.
 fn is_dropped(key: &Key, chain: &Chain, texts: &Texts) -> bool {
     let Some(place) = &key.place else { return false };
@@ -155,6 +166,7 @@ fn bypasses(table: &Table, key: &Key, chain: &Chain, texts: &Texts) -> BTreeSet<
 /// A hold from whose key an environment gets its value in `before`. In `after`, it gets another value, or the same from another key.
 /// A held tag also protects its digest, and the other way round. `texts` are those of the two tables.
 pub fn passed_hold<'p>(before: &'p Table, after: &Table, texts: [&Texts; 2], holds: &'p [Mark]) -> Option<(&'p Mark, &'p str)> {
+    let tables = [before, after].map(|table| (table, table.keys_by_file()));
     before.lines.iter().filter(|line| line.part.is_some()).flat_map(|line| &line.cells).find_map(|cell| {
         let deciding = || cell.value.deciding().iter().chain(cell.partner.iter().flat_map(Layers::deciding));
         let hold = holds.iter().find(|hold| deciding().any(|key| holds_key(hold, &before.known.keys[*key])))?;
@@ -165,7 +177,9 @@ pub fn passed_hold<'p>(before: &'p Table, after: &Table, texts: [&Texts; 2], hol
         let [had_image, has_image] = [before, after].map(|table| sets_an_image(table, key, environment));
         let [had_lost, has_lost] = texts.map(|texts| is_dropped(key, &cell.chain, texts));
         let [old_bypasses, new_bypasses] = texts.map(|texts| bypasses(before, key, &cell.chain, texts));
-        let is_overridden = overrides_of(after, hold, environment) > overrides_of(before, hold, environment) || has_lost && !had_lost;
+        let [was_unsure, is_unsure] = tables.each_ref().map(|(table, keys)| has_unlisted_override(table, keys, key, environment));
+        let has_more_overrides = overrides_of(after, hold, environment) > overrides_of(before, hold, environment);
+        let is_overridden = has_more_overrides || has_lost && !had_lost || is_unsure && !was_unsure;
         let follows_chart = || cells_with(after, key).any(|other| other.chain.environment == environment && other.empty_tag.is_some());
         let has_left_chart = cell.empty_tag.is_some() && !follows_chart();
         (old != new || had_image && !has_image || is_overridden || has_left_chart || !new_bypasses.is_subset(&old_bypasses))

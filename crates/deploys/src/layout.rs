@@ -14,7 +14,7 @@ use edits::Format;
 use model::decide::values::environments::{Location, Row};
 use serde::{Deserialize, Serialize};
 
-use crate::file_names::is_chart;
+use crate::file_names::{is_chart, is_kustomization};
 pub use chain::{Chain, last_with};
 use index::Index;
 pub use parse::{MISNAMED_FILE, Unusable};
@@ -170,9 +170,10 @@ impl ServiceLayout {
         (!numbers.is_empty()).then(|| Declared { versions, format: entries().find_map(|entry| entry.format) })
     }
 
-    /// Whether the table may need the file. A chart gives its `appVersion` to the empty tags of declared files.
+    /// Whether the table may need the file. A chart gives its `appVersion` to the empty tags of declared files, and a kustomization
+    /// can override the files beside it.
     pub fn needs(&self, path: &str) -> bool {
-        is_chart(path) || self.declared(path).is_some()
+        is_chart(path) || is_kustomization(path) || self.declared(path).is_some()
     }
 
     /// `None`: the layout declares no format for the file.

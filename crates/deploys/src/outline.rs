@@ -152,6 +152,17 @@ impl Outline {
         outline
     }
 
+    /// Whether a kustomization that the layout lacks can change a version of a declared file.
+    pub fn may_override(&self, path: &str, layout: &ServiceLayout) -> bool {
+        let is_undeclared = |patch: &Patch| patch.file != path && layout.declared(&patch.file).is_none();
+        !self.versions.is_empty() || !self.new_names.is_empty() || self.patches.iter().any(is_undeclared)
+    }
+
+    /// The files of its patches.
+    pub fn patch_files(&self) -> impl Iterator<Item = &String> {
+        self.patches.iter().map(|patch| &patch.file)
+    }
+
     /// `texts` has those of its components that exist.
     pub fn read_components(&mut self, texts: &Texts) {
         self.useless_entries = useless_by(&self.components, texts);
@@ -172,7 +183,7 @@ impl Outline {
 
     /// The other files and folders that decide what Helm or Kustomize makes of this file.
     pub fn inputs(&self) -> impl Iterator<Item = &String> {
-        self.sources().chain(self.patches.iter().map(|patch| &patch.file))
+        self.sources().chain(self.patch_files())
     }
 
     /// Whether a commit of this other file can change the outline.

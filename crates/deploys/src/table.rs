@@ -5,6 +5,7 @@ mod cell;
 mod declared;
 mod empty_tags;
 mod folders;
+mod kustomizations;
 mod rows;
 mod unsure;
 mod warnings;
@@ -61,7 +62,7 @@ pub struct Table {
     pub known: Known,
     pub parts: Vec<Part>,
     pub lines: Vec<Line>,
-    pub(crate) flaws: Vec<Flaw>,
+    pub(crate) flaws: BTreeSet<Flaw>,
     folders: Folders,
 }
 
@@ -166,6 +167,7 @@ impl Table {
         let guessed = guessed_lines(&known, &declared);
 
         let mut table = Self { folders: Folders::of(&parts), known, parts, lines, flaws };
+        table.flaws.extend(table.undeclared_kustomizations());
         for line in guessed {
             let service = table.service_around(&line).map_or(line.service.clone(), str::to_owned);
             table.lines.push(Line { service, ..line });

@@ -17,6 +17,7 @@ mod slips;
 mod sources;
 mod together;
 mod underway;
+mod unlisted;
 
 use std::sync::Arc;
 

@@ -99,17 +99,21 @@ impl Check<'_> {
         }
         let branches = Branches::read(store).await?;
         holds.retain(|hold| branches.of(&hold.partition_key) == branches.of(self.scope.partition));
-        let Some(held) = layout.readers(store, &holds.iter().map(|hold| hold.path.as_str()).collect()).await? else {
-            return Ok(Vec::new());
-        };
+        let written = members.iter().flat_map(|(_, change)| change.writes().paths()).collect();
+        let Some(held) = layout.held_readers(store, &holds, &written).await? else { return Ok(Vec::new()) };
 
         let has_rules = rule_set_of(store, self.scope.partition).await?.is_some();
         let is_checked = |member: &Member| {
             !holds_against(member, &holds, has_rules).is_empty() && member.1.writes().paths().iter().any(|path| held.paths.contains(*path))
         };
         let members: Vec<&Member> = members.iter().copied().filter(|member| is_checked(member)).collect();
-        let edited = members.iter().flat_map(|(_, change)| change.writes().paths()).filter(|path| held.paths.contains(*path));
-        let Some(mut readers) = layout.readers(store, &edited.collect()).await? else { return Ok(Vec::new()) };
+        let mut edited: BTreeSet<&str> = members.iter().flat_map(|(_, change)| change.writes().paths()).collect();
+        edited.retain(|path| held.paths.contains(*path));
+        // Only its kustomization shows who reads an undeclared patch.
+        let with_patch = held.known.outlines.iter().filter(|(_, outline)| outline.patch_files().any(|path| edited.contains(path.as_str())));
+        let files = with_patch.map(|(path, _)| path.as_str()).chain(edited.iter().copied()).collect();
+        let Some(mut readers) = layout.readers(store, &files).await? else { return Ok(Vec::new()) };
+        readers.add_patches();
         for hold in &holds {
             hold.places.iter().flatten().for_each(|place| readers.add_key(&hold.path, place));
         }

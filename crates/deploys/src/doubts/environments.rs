@@ -13,6 +13,7 @@ use model::paths::SERVICES_FILE;
 use model::request::{ChangedPlace, FileEdit};
 use model::secrets::Patterns;
 use places::Places;
+use serde_json::Value;
 
 use super::patches::WidePatch;
 use super::templates::{chart_ignores, is_unread, unread_tag};
@@ -211,7 +212,7 @@ impl<'e> Environments<'e> {
 
     /// A doubt if each environment gets the key from another file. A default that only some of them override is ordinary.
     ///
-    /// A setting counts only in a file that the sender may read. Otherwise it could try any key, and learn which ones that file has.
+    /// A file that the sender may not read counts as overriding each setting. Otherwise it could try any key, and learn which ones that file has.
     fn overridden(&self, file: &FileEdit, all: &[FileEdit], chains: &[&Chain], may_read: &dyn Fn(&str) -> bool) -> Option<Doubt> {
         let reads_later_files = chains.iter().flat_map(|chain| chain.after(&file.path)).all(|path| may_read(path));
         let slot = slot_of(&file.edit);
@@ -221,7 +222,7 @@ impl<'e> Environments<'e> {
                 let winner = self.after.table.written_key(cell);
                 winner.path != file.path && winner.place.as_ref().is_some_and(|place| !is_set_too(&winner.path, &slot_of(place)))
             }
-            _ => reads_later_files && self.last_with_same_key(file, chain).is_some_and(|path| !is_set_too(path, &slot)),
+            _ => self.last_with_same_key(file, chain, may_read).is_some_and(|path| !is_set_too(path, &slot)),
         };
         if !chains.iter().all(is_overridden) {
             return None;
@@ -245,7 +246,12 @@ impl<'e> Environments<'e> {
     }
 
     /// For a setting, of which the table knows no overrides. Tools merge lists, maps and kustomizations in many ways, so these do not count.
-    fn last_with_same_key<'c>(&self, FileEdit { path, edit }: &FileEdit, chain: &'c Chain) -> Option<&'c String> {
+    fn last_with_same_key<'c>(
+        &self,
+        FileEdit { path, edit }: &FileEdit,
+        chain: &'c Chain,
+        may_read: &dyn Fn(&str) -> bool,
+    ) -> Option<&'c String> {
         let at = whole_value(&edit.at);
         let is_single = matches!(&edit.action, Action::Set(value) if edits::is_single(value));
         let later = chain.after(path);
@@ -255,9 +261,11 @@ impl<'e> Environments<'e> {
 
         let object = object_at(self.after.file(path)?, edit);
         later.iter().rfind(|other| {
-            let documents = self.after.file(other).and_then(|file| file.documents().ok()).unwrap_or_default();
+            let Some(file) = self.after.file(other) else { return false };
+            let documents = file.documents().unwrap_or_default();
             let mut same_object = documents.iter().filter(|document| name_of(document) == object);
-            !is_kustomization(other) && same_object.any(|root| keys_of(at).into_iter().try_fold(root, |map, key| map.get(key)).is_some())
+            let has_key = |root: &Value| keys_of(at).into_iter().try_fold(root, |map, key| map.get(key)).is_some();
+            !is_kustomization(other) && (!may_read(other) || same_object.any(has_key))
         })
     }
 

@@ -36,6 +36,7 @@ impl<'l, 'f> Layers<'l, 'f> {
             let Some(chains) = self.chains.get(file.path.as_str()) else { continue };
             doubts.extend(self.idle_entry(file, chains, may_read));
             doubts.extend(self.unlisted_file(file, chains, may_read));
+            doubts.extend(self.unlisted_kustomization(file, chains, may_read));
             doubts.extend(self.other_key(file, edits, chains, may_read));
         }
         doubts
@@ -51,7 +52,12 @@ impl<'l, 'f> Layers<'l, 'f> {
             return None;
         }
         let name = kustomize_image(&file.edit)?;
-        if let Some(flaw) = self.table.flaws.iter().find(|flaw| flaw.path == file.path && flaw.image() == Some(name)) {
+        if let Some(flaw) = self
+            .table
+            .flaws
+            .iter()
+            .find(|flaw| flaw.path == file.path && matches!(&flaw.cause, FlawCause::IdleEntry { image, .. } if image == name))
+        {
             return Some(Code::IgnoredField.because(flaw.in_words_for(may_read)));
         }
 
@@ -66,6 +72,15 @@ impl<'l, 'f> Layers<'l, 'f> {
     fn unlisted_file(&self, FileEdit { path, edit }: &FileEdit, chains: &[&Chain], may_read: &dyn Fn(&str) -> bool) -> Option<Doubt> {
         let is_idle = KeyKind::of_place(&edit.at).selects_release() && chains.iter().all(|chain| self.table.is_unlisted(chain, path));
         is_idle.then(|| Code::IgnoredField.because(Flaw { path: path.clone(), cause: FlawCause::UnlistedFile }.in_words_for(may_read)))
+    }
+
+    /// A doubt if a kustomization that the layout lacks makes the version useless in each environment.
+    fn unlisted_kustomization(&self, file: &FileEdit, chains: &[&Chain], may_read: &dyn Fn(&str) -> bool) -> Option<Doubt> {
+        let mut flaw = None;
+        for chain in chains {
+            flaw = Some(self.table.known.kustomization_against(chain, &file.path, &file.edit)?);
+        }
+        Some(Code::Overridden.because(flaw?.in_words_for(may_read)))
     }
 
     /// A doubt if each environment gets its version from a key that the templates prefer, and that the change leaves as it is.

@@ -13,7 +13,7 @@ use super::templates::is_unread;
 use crate::file_names::is_kustomization;
 use crate::inheritance::Readers;
 use crate::layout::Chain;
-use crate::outline::kustomize_image;
+use crate::outline::{Outline, kustomize_image};
 use crate::preferred;
 use crate::table::Table;
 
@@ -48,7 +48,7 @@ impl Readers {
         let mut charts = BTreeSet::new();
         for file @ FileEdit { path, edit } in edits.iter().copied().filter(|file| matches!(file.edit.action, Action::Set(_))) {
             let chains = chains_with(&table, path);
-            let files = || chains.iter().copied().flat_map(|chain| &chain.files);
+            let files = || chains.iter().copied().flat_map(Chain::paths);
             let kind = KeyKind::of_place(&edit.at);
 
             let has_later_files = chains.iter().all(|chain| chain.after(path).iter().any(|later| outlines.contains_key(later)));
@@ -61,7 +61,9 @@ impl Readers {
             let seems_unread = is_unread(&table, &chains, path, edit);
 
             let has_inline_version = outlines.get(path).is_some_and(|own| own.patches.iter().any(Patch::has_inline_version));
-            let may_be_idle = kustomize_image(edit).is_some_and(|name| has_inline_version || !matching.contains(&(path, name)));
+            let has_unlisted = chains.iter().any(|chain| !chain.unlisted_kustomizations.is_empty());
+            let may_be_idle =
+                kustomize_image(edit).is_some_and(|name| has_inline_version || has_unlisted || !matching.contains(&(path, name)));
 
             if has_later_files
                 || may_be_idle
@@ -75,7 +77,7 @@ impl Readers {
                 wanted.extend(chains.iter().copied().flat_map(Chain::paths));
             }
             if may_meet_patch {
-                patches.extend(files().filter_map(|file| outlines.get(file)).flat_map(|own| &own.patches).map(|patch| patch.file.clone()));
+                patches.extend(files().filter_map(|file| outlines.get(file)).flat_map(Outline::patch_files).cloned());
             }
             if seems_unread || may_yield {
                 charts.extend(chains.iter().filter_map(|chain| chain.chart.clone()));

@@ -6,7 +6,7 @@ use std::ops::Bound;
 use model::decide::values::stages::{is_in, without_region};
 
 use super::{Part, folder_of};
-use crate::file_names::{chart_beside, is_chart};
+use crate::file_names::{KUSTOMIZATIONS, chart_beside, is_chart};
 
 /// The files of a part in one environment. A later one overrides an earlier one.
 #[derive(Debug, Clone, Default)]
@@ -18,6 +18,8 @@ pub struct Chain {
     pub is_present: bool,
     /// The `Chart.yaml` whose values these files are. `None`: Muster knows none, or several.
     pub chart: Option<String>,
+    /// The kustomizations that Muster knows beside its files, and that its list lacks. The table does not apply them.
+    pub(crate) unlisted_kustomizations: Vec<String>,
     /// For each file, the region or the environment whose own file it is.
     pub(super) owners: Vec<Option<String>>,
 }
@@ -55,13 +57,20 @@ impl Chain {
         }
     }
 
-    /// Its chart and its files.
+    /// All files that decide what it gets.
     pub fn paths(&self) -> impl Iterator<Item = &String> {
-        self.chart.iter().chain(&self.files)
+        self.chart.iter().chain(&self.files).chain(&self.unlisted_kustomizations)
     }
 
+    /// Whether the table takes values from this file.
     pub fn reads(&self, path: &str) -> bool {
-        self.paths().any(|own| own == path)
+        self.chart.iter().chain(&self.files).any(|own| own == path)
+    }
+
+    /// Where it would have a kustomization that its list lacks.
+    pub fn possible_kustomizations(&self) -> BTreeSet<String> {
+        let beside = self.files.iter().flat_map(|path| KUSTOMIZATIONS.map(|name| format!("{}{name}", folder_of(path))));
+        beside.filter(|path| !self.files.contains(path)).collect()
     }
 
     /// Where it would have a chart beside one of its files.

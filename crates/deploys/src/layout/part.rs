@@ -144,5 +144,8 @@ fn chain_of(environment: &str, patterns: &[String], names: &Names, paths: &BTree
     // Another service may be the only one in this region.
     let is_in_region = names.region.is_none() || existing().any(|(text, _)| text.contains(REGION));
     let is_present = is_in_region && existing().any(|(_, path)| Some(folder_of(path)) == own_folder);
-    Chain { environment: names.with_region(environment), files, is_present, chart: None, owners: Vec::new() }
+
+    let mut chain = Chain { environment: names.with_region(environment), files, is_present, ..Chain::default() };
+    chain.unlisted_kustomizations = chain.possible_kustomizations().into_iter().filter(|path| paths.contains(path.as_str())).collect();
+    chain
 }

@@ -75,14 +75,14 @@ struct Resolver<'k> {
     flaws: BTreeSet<Flaw>,
 }
 
-pub(super) fn lines(known: &Known, parts: &[Part]) -> (Vec<Line>, Vec<Flaw>) {
+pub(super) fn lines(known: &Known, parts: &[Part]) -> (Vec<Line>, BTreeSet<Flaw>) {
     let Some(layout) = &known.layout else { return Default::default() };
     let mut resolver = Resolver { known, environments: &layout.environments, by_path: BTreeMap::new(), flaws: BTreeSet::new() };
     for (number, key) in known.keys.iter().enumerate() {
         resolver.by_path.entry(&key.path).or_default().push(number);
     }
     let lines = parts.iter().enumerate().flat_map(|(number, part)| resolver.lines_of(number, part)).collect();
-    (lines, Vec::from_iter(resolver.flaws))
+    (lines, resolver.flaws)
 }
 
 impl<'k> Resolver<'k> {

@@ -59,6 +59,9 @@ impl Table {
         {
             return own(FlawCause::UnsureEntry);
         }
+        if let Some(flaw) = self.kustomization_against(cell) {
+            return Some(flaw);
+        }
         if self.is_unlisted(&cell.chain, path) {
             return own(FlawCause::UnlistedFile);
         }
@@ -172,7 +175,8 @@ impl Table {
         };
 
         let later = cell.chain.after(&winner.path);
-        let files = cell.chain.files.iter().filter(|path| later.contains(path) || folder_of(path) == folder_of(&winner.path));
+        let is_in_later_folder = |path: &&String| later.iter().chain([&winner.path]).any(|other| folder_of(other) == folder_of(path));
+        let files = cell.chain.paths().filter(is_in_later_folder);
         files.filter_map(|path| self.known.outlines.get(path)).flat_map(|outline| &outline.patches).find(overrides)
     }
 }

@@ -24,6 +24,8 @@ pub(crate) enum FlawCause {
     UnlistedBase { base: String, environment: String },
     /// An entry of `images` has a name that an earlier file has replaced.
     IdleEntry { image: String, renamed_by: String, new_name: String },
+    /// The kustomization beside the file sets or renames this image, and the list of the environment lacks it.
+    UnlistedKustomization { image: String, kustomization: String },
     /// The templates of this chart may take another default for the empty tag.
     OtherDefault { chart: String, key: String },
     /// The file has a patch that the table has not applied.
@@ -45,11 +47,15 @@ pub(crate) fn shown_path<'p>(path: &'p str, may_read: &dyn Fn(&str) -> bool) -> 
     if may_read(path) { path } else { "(a file that you may not read)" }
 }
 
+fn of_forbidden_file() -> String {
+    format!("a file that you may not read does not fit {SERVICES_FILE}; `muster doctor` names the cause")
+}
+
 impl Flaw {
     /// `None`: it concerns all images of the file.
     pub fn image(&self) -> Option<&str> {
         match &self.cause {
-            FlawCause::IdleEntry { image, .. } => Some(image),
+            FlawCause::IdleEntry { image, .. } | FlawCause::UnlistedKustomization { image, .. } => Some(image),
             FlawCause::UnreadableChart { .. }
             | FlawCause::UnlistedBase { .. }
             | FlawCause::OtherDefault { .. }
@@ -71,7 +77,7 @@ impl Flaw {
     pub fn in_words_for(&self, may_read: &dyn Fn(&str) -> bool) -> String {
         let path = &self.path;
         if !may_read(path) {
-            return format!("a file that you may not read does not fit {SERVICES_FILE}; `muster doctor` names the cause");
+            return of_forbidden_file();
         }
         match &self.cause {
             FlawCause::UnreadableChart { chart } => {
@@ -81,6 +87,10 @@ impl Flaw {
             FlawCause::UnlistedBase { base, environment } => {
                 format!("{path} builds on {base}, so {SERVICES_FILE} must also list the files there for {environment}")
             }
+            FlawCause::UnlistedKustomization { image, kustomization } if may_read(kustomization) => {
+                format!("{kustomization} sets or renames the image {image}, so {SERVICES_FILE} must list it after {path}")
+            }
+            FlawCause::UnlistedKustomization { .. } => of_forbidden_file(),
             FlawCause::OtherDefault { chart, key } => {
                 let chart = shown_path(chart, may_read);
                 format!("the templates of {chart} do not show that an empty {key} stands for its appVersion; set a tag to see a version")

@@ -179,9 +179,11 @@ async fn a_sender_learns_no_key_of_a_file_that_it_may_not_read() {
 
     for option in ["--dry-run", "--wait"] {
         let set = |words: &str| format!("set {} {words} {option}", path("base/cart"));
-        let refused = shop.expect("cy", &set("image.tag=v2"), 1, "no environment would get").await;
-        assert!(!format!("{refused:?}").contains("overrides"), "{refused:?}");
-        shop.expect("cy", &set("level=debug"), 0, "").await;
+        for words in ["image.tag=v2", "level=debug", "unknown=1 --create"] {
+            let refused = shop.expect("cy", &set(words), 1, "no environment would get").await;
+            assert!(!format!("{refused:?}").contains("overrides"), "{refused:?}");
+        }
+        shop.expect("cy", &set("level=debug --anyway"), 0, "").await;
     }
 }
 
@@ -238,7 +240,7 @@ const OVERLAYS: &str = "- files: ['apps/{service}/base/pod.yaml', 'apps/{service
 const OVERLAY: &str = "apps/cart/prod/kustomization.yaml";
 const WITH_PATCH: &str = "resources: [../base]\npatches: [{path: patch.yaml}]\n";
 
-fn pod(name: &str, image: &str) -> String {
+pub(super) fn pod(name: &str, image: &str) -> String {
     format!("kind: Pod\nmetadata: {{name: {name}}}\nspec:\n  containers:\n  - name: cart\n    image: {image}\n")
 }
 

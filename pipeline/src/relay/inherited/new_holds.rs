@@ -40,7 +40,7 @@ impl Relay {
 
         let layouts = ServiceLayouts::read(&self.store).await?;
         let Some(layout) = layouts.stored(partition.as_str()) else { return Ok(false) };
-        let held = layout.readers(&self.store, &holds.iter().map(|hold| hold.path.as_str()).collect()).await?;
+        let held = layout.held_readers(&self.store, &holds, &edited).await?;
         Ok(held.is_some_and(|held| edited.iter().any(|path| held.paths.contains(*path))))
     }
 }

@@ -58,7 +58,12 @@ fn a_sender_learns_no_key_of_a_forbidden_file() {
     let all = "image: {tag: v1}\nlevel: info";
     let only_shared = |files: &[(&str, &str)], edit: FileEdit| doubts_for(&|path| path == SHARED, HELM, files, &[edit]);
     let overriding = [(SHARED, all), (PRE, all), (PRD, all)];
-    assert_eq!(only_shared(&overriding, edit(SHARED, json!(["level"]), "debug")), "");
+    let level = || edit(SHARED, json!(["level"]), "debug");
+    let inheriting = [(SHARED, all), (PRE, "replicas: 1"), (PRD, "replicas: 2")];
+    assert!(only_shared(&overriding, level()).starts_with("no environment would get"));
+    assert_eq!(only_shared(&inheriting, level()), only_shared(&overriding, level()));
+    assert_eq!(doubts_for(&|path| path != PRD, HELM, &inheriting, &[level()]), "");
+    assert_eq!(only_shared(&inheriting, tag(SHARED)), "");
 
     let said = only_shared(&overriding, tag(SHARED));
     assert!(said.starts_with("no environment would get") && !said.contains("overrides"), "{said}");
@@ -153,4 +158,29 @@ fn deploys_shows_no_number_that_helm_prints_in_another_form() {
         assert!(values == ["v1"] && warning.contains("put that tag in quotes"), "{values:?} {warning}");
     }
     assert_eq!(["'1.10'", "1.11", "812"].map(|tag| with(tag).0.len()), [2; 3]);
+}
+
+#[test]
+fn a_kustomization_that_the_layout_lacks_counts_only_for_its_images() {
+    let base = deployment("shop", "r/shop:v1");
+    let entry = |name: &str| edit(KUSTOMIZATION, json!(["images", { "name": name }, "newTag"]), "v9");
+    // The images of the base and of the overlay, the edit, and whether it is useless.
+    for (of_base, of_overlay, edit, is_useless) in [
+        ("{name: r/shop, newTag: v2}", "", image(BASE, None), true),
+        ("{name: r/shop, newName: m/shop}", "{name: m/shop, newTag: v2}", image(BASE, None), true),
+        ("{name: r/shop, newName: m/shop}", "{name: r/shop, newTag: v2}", entry("r/shop"), true),
+        ("{name: r/db, newTag: v2}", "", image(BASE, None), false),
+        ("{name: r/shop, newName: m/shop}", "", image(BASE, None), false),
+        ("{name: r/shop, newName: m/shop}", "{name: m/shop, newTag: v2}", entry("m/shop"), false),
+        ("{name: r/shop, newTag: v0}", "{name: r/shop, newTag: v2}", entry("r/shop"), false),
+    ] {
+        let [own, overlay] =
+            [format!("resources: [app.yaml]\nimages: [{of_base}]"), format!("resources: [../base]\nimages: [{of_overlay}]")];
+        let files = [(BASE, base.as_str()), ("shop/base/kustomization.yaml", &own), (KUSTOMIZATION, &overlay)];
+        let edited = if edit.path == BASE { "v1" } else { "v2" };
+        assert_eq!(shown(KUSTOMIZE, &files).0.iter().all(|value| !value.ends_with(edited)), is_useless, "{of_base} {of_overlay}");
+
+        let said = doubts(KUSTOMIZE, &files, &[edit]);
+        assert!(if is_useless { said.contains("must list it after shop/base/app.yaml") } else { said.is_empty() }, "{of_base}: {said}");
+    }
 }

@@ -1,0 +1,53 @@
+//! A kustomization or a patch that the layout lacks can take the effect of a declared version away.
+
+use super::Shop;
+use super::doubts::pod;
+
+const BASE: &str = "apps/cart/base/kustomization.yaml";
+const OVERLAY: &str = "apps/cart/prod/kustomization.yaml";
+const HELD: &str = "prod gets a held value";
+
+async fn declaring(own_file: &str, overlay: &str) -> Shop {
+    let (base, patch) = (pod("cart", "r/cart:0.1.0"), pod("cart", "r/cart:VERSION"));
+    let mut files = vec![
+        ("apps/cart/base/pod.yaml", base.as_str()),
+        (BASE, "resources: [pod.yaml]\nimages: []\n"),
+        ("apps/cart/ENV/kustomization.yaml", overlay),
+    ];
+    if own_file == "patch.yaml" {
+        files.extend([("apps/cart/ENV/patch.yaml", patch.as_str()), ("apps/cart/ENV/more.yaml", "kind: Pod\nmetadata: {name: cart}\n")]);
+    }
+    Shop::with_entries(&format!("- files: ['apps/{{service}}/base/pod.yaml', 'apps/{{service}}/{{environment}}/{own_file}']"), &files).await
+}
+
+#[tokio::test]
+async fn a_new_name_in_the_base_passes_no_hold_and_hides_the_idle_tag() {
+    let shop = declaring("kustomization.yaml", "resources: [../base]\nimages: [{name: r/cart, newTag: VERSION}]\n").await;
+    shop.expect("olga", "set cart --env prod 1.1.0 --hold --wait", 0, "").await;
+
+    shop.expect("olga", &format!("set {BASE} images[name=r/cart].newName=m/cart --create --wait"), 8, HELD).await;
+    shop.expect("olga", &format!("set {BASE} images[name=r/db].newName=m/db --create --wait"), 0, "").await;
+    shop.expect("olga", "deploys", 0, "prod\t1.1.0").await;
+
+    shop.commit(&[(BASE, "resources: [pod.yaml]\nimages: [{name: r/cart, newName: m/cart}]\n")]).await;
+    let cause = "apps/cart/base/kustomization.yaml sets or renames the image r/cart";
+    shop.expect("olga", "set apps/cart/staging/kustomization.yaml images[name=r/cart].newTag=2.1.0 --wait", 1, cause).await;
+    shop.promote("olga", "cart --yes", 1, cause).await;
+    assert!(!shop.expect("olga", "deploys", 0, cause).await.out.contains("1.1.0"));
+}
+
+#[tokio::test]
+async fn no_entry_and_no_other_patch_of_the_overlay_passes_a_hold() {
+    let overlay = "resources: [../base]\npatches: [{path: patch.yaml}, {path: more.yaml}]\nimages: []\n";
+    let shop = declaring("patch.yaml", overlay).await;
+    shop.expect("olga", "set cart --env prod 1.1.0 --hold --wait", 0, "").await;
+
+    shop.expect("olga", &format!("set {OVERLAY} images[name=r/cart].newTag=1.2.0 --create --wait"), 8, HELD).await;
+    let containers = r#"spec.containers:=[{"name":"cart","image":"r/cart:1.2.0"}]"#;
+    shop.expect("olga", &format!("set apps/cart/prod/more.yaml {containers} --create --wait"), 8, HELD).await;
+    shop.expect("olga", "set apps/cart/prod/more.yaml spec.priority:=5 --create --wait", 0, "").await;
+
+    shop.commit(&[("apps/cart/staging/kustomization.yaml", &overlay.replace("[]", "[{name: r/cart, newTag: 2.0.5}]"))]).await;
+    let set = "set apps/cart/staging/patch.yaml spec.containers[name=cart].image=r/cart:2.1.0 --wait";
+    shop.expect("olga", set, 1, "must list it after apps/cart/staging/patch.yaml").await;
+}
