@@ -2,12 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use deploys::file_names::is_kustomization;
 use deploys::inheritance::Readers;
 use deploys::layout::{Chain, MISNAMED_FILE, Part, ServiceLayout, Unusable};
 use deploys::outline::Outline;
 use deploys::table::{Key, Known, Table};
-use model::decide::values::order::Mark;
 use model::files::{BaseFiles, Kind};
 use model::ids::PartitionKey;
 use model::paths::SERVICES_FILE;
@@ -76,14 +74,9 @@ impl StoredLayout {
         Ok(Some(Readers { known: Known { layout: Some(layout.clone()), keys, outlines, ..Known::default() }, paths }))
     }
 
-    /// The services that can lose a held value by an edit of these files, with all their patches.
-    pub async fn held_readers(&self, store: &Store, holds: &[Mark], edited: &BTreeSet<&str>) -> Result<Option<Readers>, StoreError> {
-        // Muster keeps no outline of an undeclared kustomization until it can override a version.
-        let is_undeclared =
-            |path: &&str| is_kustomization(path) && self.layout.as_ref().is_some_and(|layout| layout.declared(path).is_none());
-        let files = holds.iter().map(|hold| hold.path.as_str()).chain(edited.iter().copied().filter(is_undeclared)).collect();
-
-        let mut readers = self.readers(store, &files).await?;
+    /// As [`Self::readers`], also with the patches that the layout lacks.
+    pub async fn readers_with_patches(&self, store: &Store, files: &BTreeSet<&str>) -> Result<Option<Readers>, StoreError> {
+        let mut readers = self.readers(store, files).await?;
         readers.iter_mut().for_each(Readers::add_patches);
         Ok(readers)
     }

@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use crate::file_names::{is_chart, is_chart_lock};
 use crate::layout::{Declared, ServiceLayout};
-use crate::leaves::{self, INNER, Leaf, text_of};
+use crate::leaves::{self, Leaf, text_of};
 use crate::markers::Markers;
 use crate::versions::is_release;
 use crate::{app_version, charts};
@@ -165,13 +165,10 @@ fn is_declared(leaf: &Leaf<'_>, declared: &[String], markers: &Markers<'_>) -> b
 fn field_of(leaf: &Leaf<'_>) -> Option<Field> {
     let mut keys = leaf.keys();
     // A parameter of Argo CD and a JSON patch name their key in a text.
-    let named = match keys[..] {
-        [.., "helm", "parameters", "value"] => leaf.holder["name"].as_str(),
-        [.., "patch", INNER, "value"] => leaf.holder["path"].as_str(),
-        _ => None,
-    };
-    if let Some(named) = named {
-        keys = named.split(['.', '/']).collect();
+    if let Some(name) = leaf.holder["name"].as_str().filter(|_| keys.ends_with(&["helm", "parameters", "value"])) {
+        keys = name.split(['.', '/']).collect();
+    } else if let Some((path, inside)) = leaves::operation_of(leaf.at) {
+        keys = path.split(['.', '/']).chain(leaves::keys_of(inside)).collect();
     }
 
     let (key, above) = keys.split_last()?;
@@ -244,6 +241,8 @@ mod tests {
                 "a: {image: shop, version: 1}\nimage: {version: 2}\nz: {image: 'shop:v1', version: 3}",
                 "a.version image.version z.image.|tag",
             ),
+            ("- {op: replace, path: /a/0/image, value: 'a:v1'}\n- {op: add, path: /a/tag, value: b}", "[path=/a/0/image].value.|tag"),
+            ("- {op: add, path: /spec/values/image, value: {tag: v1}}", "[path=/spec/values/image].value.tag"),
             ("build: b1 # {\"$imagepolicy\": \"a:b:tag\"}\nrepo: shop # {\"$imagepolicy\": \"a:b:name\"}", "build"),
             ("tag: blue\nimage: {tag: ''}\nimageTag: '{{ .tag }}'", ""),
             ("image: {tag: [v1", ""),

@@ -130,10 +130,10 @@ fn overrides_of(table: &Table, hold: &Mark, environment: &str) -> usize {
     overridden.filter(|key| holds_key(hold, &table.known.keys[**key])).count()
 }
 
-/// Whether a kustomization or a patch that the table has not applied may override this key.
-fn has_unlisted_override(table: &Table, keys: &KeysByFile, key: &Key, environment: &str) -> bool {
+/// Whether Kustomize may not render this key.
+fn is_unsure(table: &Table, keys: &KeysByFile, key: &Key, environment: &str) -> bool {
     let mut cells = cells_with(table, key).filter(|cell| cell.chain.environment == environment);
-    cells.any(|cell| table.kustomization_against(cell).is_some() || table.patch_over(cell, keys).is_some())
+    cells.any(|cell| table.flaw_in_kustomize(cell, keys).is_some())
 }
 
 /// Whether a later file has `null`, a text or a list in place of a map above this key. Helm then drops the key with its map.
@@ -177,7 +177,7 @@ pub fn passed_hold<'p>(before: &'p Table, after: &Table, texts: [&Texts; 2], hol
         let [had_image, has_image] = [before, after].map(|table| sets_an_image(table, key, environment));
         let [had_lost, has_lost] = texts.map(|texts| is_dropped(key, &cell.chain, texts));
         let [old_bypasses, new_bypasses] = texts.map(|texts| bypasses(before, key, &cell.chain, texts));
-        let [was_unsure, is_unsure] = tables.each_ref().map(|(table, keys)| has_unlisted_override(table, keys, key, environment));
+        let [was_unsure, is_unsure] = tables.each_ref().map(|(table, keys)| is_unsure(table, keys, key, environment));
         let has_more_overrides = overrides_of(after, hold, environment) > overrides_of(before, hold, environment);
         let is_overridden = has_more_overrides || has_lost && !had_lost || is_unsure && !was_unsure;
         let follows_chart = || cells_with(after, key).any(|other| other.chain.environment == environment && other.empty_tag.is_some());

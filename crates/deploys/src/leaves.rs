@@ -125,15 +125,9 @@ impl Walk<'_> {
     }
 
     fn items(&mut self, items: &[Value], list: &Value, is_reachable: bool) {
-        let selectors: Vec<Vec<(&str, &str)>> = items.iter().map(selectors_of).collect();
-        let mut counts = BTreeMap::<(&str, &str), usize>::new();
-        for selector in selectors.iter().flatten() {
-            *counts.entry(*selector).or_default() += 1;
-        }
-
-        for (node, own) in items.iter().zip(&selectors).take(ITEMS_MAX) {
-            match own.iter().find(|selector| counts[*selector] == 1) {
-                Some((key, value)) => self.below(item(key, value), node, list, is_reachable),
+        for (node, step) in items.iter().zip(steps_to(items)).take(ITEMS_MAX) {
+            match step {
+                Some(step) => self.below(step, node, list, is_reachable),
                 None => self.node(node, list, false),
             }
         }
@@ -157,6 +151,31 @@ impl Walk<'_> {
         }
         self.below(Step::Key(INNER.to_owned()), inner, holder, is_reachable);
         self.object = outer;
+    }
+}
+
+/// The step to each item. `None`: no selector tells it from the others.
+pub(crate) fn steps_to(items: &[Value]) -> Vec<Option<Step>> {
+    let selectors: Vec<Vec<(&str, &str)>> = items.iter().map(selectors_of).collect();
+    let mut counts = BTreeMap::<(&str, &str), usize>::new();
+    for selector in selectors.iter().flatten() {
+        *counts.entry(*selector).or_default() += 1;
+    }
+    selectors.iter().map(|own| own.iter().find(|selector| counts[*selector] == 1).map(|(key, value)| item(key, value))).collect()
+}
+
+/// The steps inside the inline patch that has this place. For any other place, all steps.
+pub(crate) fn inside_patch(at: &[Step]) -> &[Step] {
+    at.windows(2).position(|two| keys_of(two) == ["patch", INNER]).map_or(at, |start| &at[start + 2..])
+}
+
+/// If the place is in the value of an operation of a JSON patch: the path of that operation, and the steps inside its value.
+pub(crate) fn operation_of(at: &[Step]) -> Option<(&str, &[Step])> {
+    match inside_patch(at) {
+        [Step::Item(pairs), Step::Key(key), inside @ ..] if key == "value" => {
+            Some((pairs.get("path")?.as_str()?.strip_prefix('/')?, inside))
+        }
+        _ => None,
     }
 }
 

@@ -152,12 +152,6 @@ impl Outline {
         outline
     }
 
-    /// Whether a kustomization that the layout lacks can change a version of a declared file.
-    pub fn may_override(&self, path: &str, layout: &ServiceLayout) -> bool {
-        let is_undeclared = |patch: &Patch| patch.file != path && layout.declared(&patch.file).is_none();
-        !self.versions.is_empty() || !self.new_names.is_empty() || self.patches.iter().any(is_undeclared)
-    }
-
     /// The files of its patches.
     pub fn patch_files(&self) -> impl Iterator<Item = &String> {
         self.patches.iter().map(|patch| &patch.file)

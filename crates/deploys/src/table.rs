@@ -167,7 +167,6 @@ impl Table {
         let guessed = guessed_lines(&known, &declared);
 
         let mut table = Self { folders: Folders::of(&parts), known, parts, lines, flaws };
-        table.flaws.extend(table.undeclared_kustomizations());
         for line in guessed {
             let service = table.service_around(&line).map_or(line.service.clone(), str::to_owned);
             table.lines.push(Line { service, ..line });

@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 
 use model::decide::claim::render::Members;
 use model::ids::OperationId;
-use shared::read::sweep::unread::{self, Unread};
+use shared::read::sweep::unread::{self, Unread, WorkKind};
 
 use super::next::{Goal, OwnFiles, has_failed, is_unlisted};
+use super::values::layout;
 use super::{Occasion, Reader};
 use crate::forge::{ForgeError, ProjectRef};
 use crate::relay::{EffectError, Relay};
@@ -55,7 +56,16 @@ impl Reader<'_> {
         let store = &self.relay.store;
         let mut reached = BTreeSet::new();
         // A new layout or a new kustomization can name more files.
-        while !edited.is_empty() && !unread::of_branch(store, &self.project.path, &self.project.target_branch).await?.is_empty() {
+        while !edited.is_empty() {
+            let rows = unread::of_branch(store, &self.project.path, &self.project.target_branch).await?;
+            if rows.is_empty() {
+                break;
+            }
+            // The stored layout may lack the edited files.
+            if reached.is_empty() && rows.iter().any(|row| row.work.kind == WorkKind::AllFiles) {
+                Box::pin(layout::refresh(store, self.project.at(&*self.relay.forge, &self.head))).await?;
+            }
+
             let paths = Surroundings::read(store, self.project, edited).await?.of(edited);
             if paths.is_subset(&reached) {
                 break;

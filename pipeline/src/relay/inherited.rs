@@ -99,8 +99,9 @@ impl Check<'_> {
         }
         let branches = Branches::read(store).await?;
         holds.retain(|hold| branches.of(&hold.partition_key) == branches.of(self.scope.partition));
-        let written = members.iter().flat_map(|(_, change)| change.writes().paths()).collect();
-        let Some(held) = layout.held_readers(store, &holds, &written).await? else { return Ok(Vec::new()) };
+        let Some(held) = layout.readers_with_patches(store, &holds.iter().map(|hold| hold.path.as_str()).collect()).await? else {
+            return Ok(Vec::new());
+        };
 
         let has_rules = rule_set_of(store, self.scope.partition).await?.is_some();
         let is_checked = |member: &Member| {
@@ -112,8 +113,7 @@ impl Check<'_> {
         // Only its kustomization shows who reads an undeclared patch.
         let with_patch = held.known.outlines.iter().filter(|(_, outline)| outline.patch_files().any(|path| edited.contains(path.as_str())));
         let files = with_patch.map(|(path, _)| path.as_str()).chain(edited.iter().copied()).collect();
-        let Some(mut readers) = layout.readers(store, &files).await? else { return Ok(Vec::new()) };
-        readers.add_patches();
+        let Some(mut readers) = layout.readers_with_patches(store, &files).await? else { return Ok(Vec::new()) };
         for hold in &holds {
             hold.places.iter().flatten().for_each(|place| readers.add_key(&hold.path, place));
         }

@@ -9,7 +9,6 @@ use edits::images::KeyKind;
 use edits::{Action, Edit, Step};
 use model::decide::values::Kept;
 use model::decide::values::stages::without_region;
-use model::paths::SERVICES_FILE;
 use model::request::{ChangedPlace, FileEdit};
 use model::secrets::Patterns;
 use places::Places;
@@ -26,7 +25,7 @@ use crate::inheritance::{Readers, Texts};
 use crate::layout::Chain;
 use crate::leaves::{keys_of, name_of};
 use crate::promotion::image_at;
-use crate::table::{Cell, Key, KeysByFile, Line, Table, slot_of};
+use crate::table::{Cell, FlawCause, Key, KeysByFile, Line, Table, slot_of};
 use crate::versions::{whole_value, without_name};
 
 /// A shorter value of a key `sha` is a commit.
@@ -121,7 +120,7 @@ impl<'e> Environments<'e> {
         let mut doubts = self.of_rollback(edits, may_read);
         for (file, chains) in self.with_chains(edits) {
             doubts.extend(self.overridden(file, edits, &chains, may_read));
-            doubts.extend(self.without_effect(file, &chains, may_read));
+            doubts.extend(self.unread(file, &chains, may_read));
             doubts.extend(self.pinned(file, edits, &chains));
             doubts.extend(chains.iter().filter_map(|chain| self.other_uses(file, chain)));
         }
@@ -133,6 +132,7 @@ impl<'e> Environments<'e> {
         let mut doubts = Layers::new(&self.after.table, &self.after.files).doubts(edits, may_read);
         for (file, chains) in self.with_chains(edits) {
             doubts.extend(self.ignored(file, &chains));
+            doubts.extend(self.patched(file, &chains, may_read));
             for chain in chains {
                 doubts.extend(WidePatch::among(&chain.files, &self.before.files).iter().filter_map(|patch| patch.doubt_of(file)));
             }
@@ -157,28 +157,28 @@ impl<'e> Environments<'e> {
         doubt
     }
 
-    /// A doubt if no template reads the tag, or if a patch that the layout lacks may override it in each environment.
-    fn without_effect(&self, file: &FileEdit, chains: &[&Chain], may_read: &dyn Fn(&str) -> bool) -> Option<Doubt> {
-        let table = &self.after.table;
-        if is_unread(table, chains, &file.path, &file.edit) {
+    /// A doubt if no template reads the tag.
+    fn unread(&self, file: &FileEdit, chains: &[&Chain], may_read: &dyn Fn(&str) -> bool) -> Option<Doubt> {
+        is_unread(&self.after.table, chains, &file.path, &file.edit).then(|| {
             let is_explained = chains.iter().filter_map(|chain| chain.chart.as_deref()).all(may_read);
-            return Some(if is_explained { unread_tag(&file.path, &file.edit) } else { unexplained(file) });
-        }
+            if is_explained { unread_tag(&file.path, &file.edit) } else { unexplained(file) }
+        })
+    }
+
+    /// A doubt if a patch that the table has not applied may override the value in each environment.
+    fn patched(&self, file: &FileEdit, chains: &[&Chain], may_read: &dyn Fn(&str) -> bool) -> Option<Doubt> {
         if self.after.keys.is_empty() {
             return None;
         }
 
-        let mut patches = BTreeSet::new();
+        let mut flaws = BTreeSet::new();
         for chain in chains {
             let Some(cell) = self.cell_won_by(file, chain) else { continue };
-            patches.insert(table.patch_over(cell, &self.after.keys).filter(|patch| !chain.reads(&patch.file))?.file.as_str());
+            let flaw = self.after.table.flaw_in_kustomize(cell, &self.after.keys);
+            flaws.insert(flaw.filter(|flaw| matches!(flaw.cause, FlawCause::UnappliedPatch { .. }))?);
         }
-        let patch = patches.first()?;
-        if !may_read(patch) {
-            return Some(unexplained(file));
-        }
-        let place = ChangedPlace(Some(&file.edit)).in_words(&file.path);
-        Some(Code::UnclearObject.because(format!("the patch {patch} may override {place}; list that patch in {SERVICES_FILE}")))
+        let flaw = flaws.first()?;
+        Some(if may_read(&flaw.path) { flaw.doubt(may_read) } else { unexplained(file) })
     }
 
     /// A doubt if each environment that gets a new tag by this edit keeps the digest of another file. The editor refuses that within one file.

@@ -52,13 +52,8 @@ impl<'l, 'f> Layers<'l, 'f> {
             return None;
         }
         let name = kustomize_image(&file.edit)?;
-        if let Some(flaw) = self
-            .table
-            .flaws
-            .iter()
-            .find(|flaw| flaw.path == file.path && matches!(&flaw.cause, FlawCause::IdleEntry { image, .. } if image == name))
-        {
-            return Some(Code::IgnoredField.because(flaw.in_words_for(may_read)));
+        if let Some(flaw) = self.table.flaws.iter().find(|flaw| flaw.path == file.path && flaw.image() == Some(name)) {
+            return Some(flaw.doubt(may_read));
         }
 
         let is_idle = |chain: &&Chain| {
@@ -70,8 +65,8 @@ impl<'l, 'f> Layers<'l, 'f> {
 
     /// A doubt if the edit sets a version in a file that Kustomize ignores.
     fn unlisted_file(&self, FileEdit { path, edit }: &FileEdit, chains: &[&Chain], may_read: &dyn Fn(&str) -> bool) -> Option<Doubt> {
-        let is_idle = KeyKind::of_place(&edit.at).selects_release() && chains.iter().all(|chain| self.table.is_unlisted(chain, path));
-        is_idle.then(|| Code::IgnoredField.because(Flaw { path: path.clone(), cause: FlawCause::UnlistedFile }.in_words_for(may_read)))
+        let is_idle = KeyKind::of_place(&edit.at).selects_release() && chains.iter().all(|chain| self.table.is_unlisted(chain, path, edit));
+        is_idle.then(|| Flaw { path: path.clone(), cause: FlawCause::UnlistedFile }.doubt(may_read))
     }
 
     /// A doubt if a kustomization that the layout lacks makes the version useless in each environment.
@@ -80,7 +75,7 @@ impl<'l, 'f> Layers<'l, 'f> {
         for chain in chains {
             flaw = Some(self.table.known.kustomization_against(chain, &file.path, &file.edit)?);
         }
-        Some(Code::Overridden.because(flaw?.in_words_for(may_read)))
+        Some(flaw?.doubt(may_read))
     }
 
     /// A doubt if each environment gets its version from a key that the templates prefer, and that the change leaves as it is.

@@ -7,13 +7,14 @@ use edits::images::KeyKind;
 use edits::{Action, Edit, Step};
 use model::request::FileEdit;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::Value;
 
+use super::overlays::documents_of;
 use crate::deployed::each_version;
 use crate::file::{File, Files};
 use crate::file_names::is_kustomization;
 use crate::layout::{folder_of, path_from};
-use crate::leaves::name_of;
+use crate::leaves::{name_of, steps_to};
 use crate::outline::{is_set_by_kustomize, kustomize_image, resources_of};
 use crate::table::slot_of;
 
@@ -25,32 +26,49 @@ pub(crate) struct Patch {
     pub has_target: bool,
     /// Its target names no single object.
     pub is_wide: bool,
+    /// Of its target. Without one, of the object in its inline text.
     kind: Option<String>,
     name: Option<String>,
     /// The slots of its versions, if the kustomization has its text.
     inline: Option<BTreeSet<String>>,
+    /// The step to its item. `None`: no edit reaches an inline text, so the table has none of its keys.
+    #[serde(default)]
+    step: Option<Step>,
 }
 
 impl Patch {
     pub(crate) fn all_of(kustomization: &str, documents: &[Value]) -> Vec<Self> {
-        documents.iter().flat_map(Self::items_of).map(|item| Self::of(kustomization, item)).collect()
+        let lists = documents.iter().flat_map(Self::lists_of);
+        let items = lists.flat_map(|items| items.iter().zip(steps_to(items)));
+        items.map(|(item, step)| Self { step: step.filter(|_| item.is_object()), ..Self::of(kustomization, item) }).collect()
+    }
+
+    /// In the order in which Kustomize applies them.
+    fn lists_of(kustomization: &Value) -> impl Iterator<Item = &Vec<Value>> {
+        ["patchesStrategicMerge", "patches", "patchesJson6902"].into_iter().filter_map(|key| kustomization[key].as_array())
     }
 
     pub(super) fn items_of(kustomization: &Value) -> impl Iterator<Item = &Value> {
-        ["patches", "patchesJson6902", "patchesStrategicMerge"].into_iter().filter_map(|key| kustomization[key].as_array()).flatten()
+        Self::lists_of(kustomization).flatten()
     }
 
     pub(super) fn of(kustomization: &str, item: &Value) -> Self {
         let relative = item["path"].as_str().or(item.as_str()).filter(|path| !path.contains(['\n', ':']));
+        let inline = item["patch"].as_str().or(item.as_str()).filter(|_| relative.is_none()).map(documents_of);
         let target = &item["target"];
-        let [kind, name] = ["kind", "name"].map(|key| target[key].as_str().filter(|text| is_plain_name(text)).map(str::to_owned));
+        let names = match inline.as_deref() {
+            Some([only]) if !target.is_object() => [&only["kind"], &only["metadata"]["name"]],
+            _ => [&target["kind"], &target["name"]],
+        };
+        let [kind, name] = names.map(|name| name.as_str().filter(|text| is_plain_name(text)).map(str::to_owned));
         Self {
             file: relative.and_then(|path| path_from(kustomization, path)).unwrap_or_else(|| kustomization.to_owned()),
             has_target: target.is_object(),
             is_wide: target.is_object() && name.is_none(),
             kind,
             name,
-            inline: item["patch"].as_str().map(slots_of_versions),
+            inline: inline.as_deref().map(slots_of_versions),
+            step: None,
         }
     }
 
@@ -58,9 +76,14 @@ impl Patch {
         self.inline.as_ref().is_some_and(|slots| !slots.is_empty())
     }
 
-    /// Whether a key of its file with this slot can be its own.
-    pub(crate) fn may_have(&self, slot: &str) -> bool {
-        self.inline.as_ref().is_none_or(|slots| slots.contains(slot))
+    /// Whether it has the key at this place.
+    pub(crate) fn has(&self, path: &str, place: &Edit) -> bool {
+        self.file == path && (self.inline.is_none() || self.step.is_some() && self.step.as_ref() == place.at.get(1))
+    }
+
+    /// The slots of its versions, if the table has no keys for them.
+    pub(crate) fn unreachable_slots(&self) -> Option<&BTreeSet<String>> {
+        self.inline.as_ref().filter(|_| self.step.is_none())
     }
 
     /// Whether its target has exactly the name of this object.
@@ -132,7 +155,7 @@ impl<'w> WidePatch<'w> {
 
         for one in &mut patches {
             let in_file = files.get(one.patch.file.as_str()).and_then(|file| file.as_ref().ok()).map(|file| file.text);
-            one.versions = slots_of_versions(one.item["patch"].as_str().or(in_file).unwrap_or_default());
+            one.versions = slots_of_versions(&documents_of(one.item["patch"].as_str().or(in_file).unwrap_or_default()));
         }
         patches
     }
@@ -169,10 +192,9 @@ fn is_plain_name(name: &str) -> bool {
     !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '-' || c == '.')
 }
 
-fn slots_of_versions(patch: &str) -> BTreeSet<String> {
+fn slots_of_versions(patch: &[Value]) -> BTreeSet<String> {
     let mut slots = BTreeSet::new();
-    let as_inline = json!({ "patches": [{ "name": "only", "patch": patch }] });
-    each_version(&[as_inline], "", None, |_, place, _| {
+    each_version(patch, "", None, |_, place, _| {
         slots.insert(slot_of(&place));
     });
     slots

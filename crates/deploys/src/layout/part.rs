@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::pattern::{self, Names, REGION};
 use super::{Chain, Entry, ServiceLayout, chain, folder_of, has_word, named_by_key, with_stars};
+use crate::file_names::is_kustomization;
 use crate::table::name_of_file;
 
 /// Two parts of a service do not override each other.
@@ -74,6 +75,13 @@ impl ServiceLayout {
         }
         chain::find_owners(&mut parts);
         parts
+    }
+
+    /// The kustomizations of these parts whose paths do not name their service. Each other service of the same entry reads them too.
+    pub(crate) fn shared_kustomizations<'p>(&self, parts: &'p [Part]) -> BTreeSet<&'p str> {
+        let named = parts.iter().filter(|part| part.service.is_some()).flat_map(|part| &part.chains).flat_map(|chain| &chain.files);
+        let kustomizations: BTreeSet<&str> = named.map(String::as_str).filter(|path| is_kustomization(path)).collect();
+        kustomizations.into_iter().filter(|path| self.readers(path).is_empty()).collect()
     }
 
     /// The keys that count as versions in an undeclared file, because it lies in the folder of a service with such keys.

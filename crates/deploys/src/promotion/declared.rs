@@ -16,13 +16,14 @@ use crate::differences::sources_for;
 use crate::doubts::FollowedChart;
 use crate::layout::{Chain, Part};
 use crate::outline;
-use crate::table::{Cell, Flaw, Layers, Line, Table, slot_of};
+use crate::table::{Cell, Flaw, FlawCause, KeysByFile, Layers, Line, Table, slot_of};
 
 struct Pairing<'p> {
     table: &'p Table,
     direction: Direction<'p>,
     /// The slots of the keys that each file has.
     slots: BTreeMap<&'p str, BTreeSet<String>>,
+    keys: KeysByFile,
     /// The cells that have each key.
     cells: BTreeMap<usize, Vec<(&'p Line, &'p Cell)>>,
     /// The lines that have each image, by their part and the environment.
@@ -40,7 +41,14 @@ fn image_of<'t>(table: &'t Table, cell: &Cell) -> Option<&'t str> {
 
 /// `lines` and `names` are those of the selected services.
 pub(super) fn services(table: &Table, lines: &[&Line], names: &BTreeSet<&str>, direction: Direction<'_>) -> BTreeMap<String, Service> {
-    let mut pairing = Pairing { table, direction, slots: BTreeMap::new(), cells: table.cells_by_key(), images: BTreeMap::new() };
+    let mut pairing = Pairing {
+        table,
+        direction,
+        slots: BTreeMap::new(),
+        keys: table.keys_by_file(),
+        cells: table.cells_by_key(),
+        images: BTreeMap::new(),
+    };
     for key in table.known.keys.iter().filter(|key| key.value != Kept::Missing) {
         pairing.slots.entry(&key.path).or_default().extend(key.place.as_ref().map(slot_of));
     }
@@ -132,6 +140,21 @@ impl Pairing<'_> {
         let to: Vec<&Cell> = line.cells.iter().filter(|cell| is_of(cell, destination)).collect();
         for cell in from.iter().chain(&to).filter(|cell| is_empty(&table.written_key(cell).value)) {
             service.other_files.extend(cell.chain.chart.clone().map_or_else(|| cell.chain.possible_charts(), |chart| [chart].into()));
+        }
+
+        for flaw in from.iter().chain(&to).filter(|_| line.is_version).filter_map(|cell| table.flaw_in_kustomize(cell, &self.keys)) {
+            let is_compared = match &flaw.cause {
+                // A copy from one such patch to an equal one is exact.
+                FlawCause::WidePatch => true,
+                // It is another part of the service.
+                FlawCause::UnlistedKustomization { kustomization, .. } => {
+                    table.known.layout.as_ref().is_some_and(|layout| layout.declared(kustomization).is_some())
+                }
+                _ => false,
+            };
+            if !is_compared {
+                service.doubts.insert(flaw.doubt(&|path| !table.known.hidden.contains(path)));
+            }
         }
 
         let values: BTreeSet<String> = from.iter().filter_map(|cell| version_in(table.key(cell))).collect();

@@ -12,7 +12,7 @@ use model::decide::values::environments::Row;
 
 use super::{Cell, Flaw, FlawCause, Key, Known, Layers, Line, empty_tags};
 use crate::layout::{Chain, Part, folder_of, with_stars};
-use crate::leaves::{INNER, keys_of, place_at};
+use crate::leaves::{inside_patch, keys_of, operation_of, place_at};
 use crate::outline::{is_set_by_kustomize, kustomize_image};
 use crate::versions::{is_version, whole_value};
 
@@ -43,13 +43,13 @@ struct Found<'k> {
 /// What a later file must set to override this place. An inline patch sets the key that it has inside.
 pub(crate) fn slot_of(place: &Edit) -> String {
     let at = whole_value(&place.at);
-    let is_patch = |two: &[Step]| keys_of(two) == ["patch", INNER];
-    let inner = at.windows(2).position(is_patch).map_or(at, |start| &at[start + 2..]);
-    match inner {
-        [Step::Item(pairs), Step::Key(_)] if pairs.contains_key("path") => {
-            pairs["path"].as_str().unwrap_or_default().trim_start_matches('/').replace('/', ".")
+    match operation_of(at) {
+        Some((path, [])) => path.replace('/', "."),
+        Some((path, inside)) => {
+            let steps: Vec<Step> = path.split('/').map(|key| Step::Key(key.to_owned())).chain(inside.iter().cloned()).collect();
+            edits::place(&steps)
         }
-        _ => edits::place(inner),
+        None => edits::place(inside_patch(at)),
     }
 }
 
@@ -68,16 +68,26 @@ impl Found<'_> {
     }
 }
 
+type ByImage<'k> = BTreeMap<Option<&'k str>, Vec<Found<'k>>>;
+
 struct Resolver<'k> {
     known: &'k Known,
     environments: &'k [String],
     by_path: BTreeMap<&'k str, Vec<usize>>,
+    /// Those that several services read.
+    shared_kustomizations: BTreeSet<&'k str>,
     flaws: BTreeSet<Flaw>,
 }
 
 pub(super) fn lines(known: &Known, parts: &[Part]) -> (Vec<Line>, BTreeSet<Flaw>) {
     let Some(layout) = &known.layout else { return Default::default() };
-    let mut resolver = Resolver { known, environments: &layout.environments, by_path: BTreeMap::new(), flaws: BTreeSet::new() };
+    let mut resolver = Resolver {
+        known,
+        environments: &layout.environments,
+        by_path: BTreeMap::new(),
+        shared_kustomizations: layout.shared_kustomizations(parts),
+        flaws: BTreeSet::new(),
+    };
     for (number, key) in known.keys.iter().enumerate() {
         resolver.by_path.entry(&key.path).or_default().push(number);
     }
@@ -189,12 +199,20 @@ impl<'k> Resolver<'k> {
             }
         }
 
-        let mut by_image = BTreeMap::<Option<&str>, Vec<Found<'k>>>::new();
+        let mut by_image = ByImage::new();
         for found in by_slot.into_values().flatten() {
             by_image.entry(found.image).or_default().push(found);
         }
+        let has_containers = by_image.keys().any(Option::is_some);
         for found in by_name {
+            let renamed = self.take_renamed(chain, &found, &mut by_image);
             let same_image = by_image.entry(found.selects).or_default();
+            same_image.extend(renamed);
+
+            let is_of_other_service = has_containers && same_image.is_empty() && self.shared_kustomizations.contains(found.path);
+            if is_of_other_service {
+                continue;
+            }
             if let Some(idle) = self.idle_entry(chain, &found, same_image) {
                 self.flaws.insert(idle);
             } else if let Some(winner) = override_images(same_image, found) {
@@ -205,6 +223,19 @@ impl<'k> Resolver<'k> {
         // A file that Muster cannot read may override each value before it.
         let last_unknown = chain.files.iter().rposition(|path| self.known.outlines.get(path).is_some_and(|outline| outline.is_unknown));
         by_image.into_values().flatten().filter(|found| last_unknown.is_none_or(|unknown| found.position > unknown)).collect()
+    }
+
+    /// Takes out the winners so far to which an earlier kustomization gives the name that this entry selects.
+    fn take_renamed(&self, chain: &Chain, entry: &Found<'k>, by_image: &mut ByImage<'k>) -> Vec<Found<'k>> {
+        let mut renamed = Vec::new();
+        for (position, path) in chain.files[..entry.position].iter().enumerate() {
+            let names = self.known.outlines.get(path).into_iter().flat_map(|outline| &outline.new_names);
+            for (old, _) in names.filter(|(_, new)| entry.selects == Some(new.as_str())) {
+                let is_earlier = |found: &mut Found<'k>| found.position <= position || folder_of(found.path) == folder_of(path);
+                renamed.extend(by_image.entry(Some(old)).or_default().extract_if(.., is_earlier));
+            }
+        }
+        renamed
     }
 
     /// `same_image` has the winners so far whose image has the name that the entry selects.
@@ -272,7 +303,7 @@ impl<'k> Resolver<'k> {
         let image = if place.is_some_and(is_set_by_kustomize) { name } else { None };
         // A JSON patch names a container by its position, so only its image shows what it overrides.
         let has_position =
-            place.is_some_and(|place| keys_of(&place.at).contains(&INNER)) && slot.split('.').any(|step| step.parse::<u32>().is_ok());
+            place.is_some_and(|place| operation_of(&place.at).is_some()) && slot.split('.').any(|step| step.parse::<u32>().is_ok());
         let selects = if has_position { image } else { place.and_then(kustomize_image) };
 
         Found {

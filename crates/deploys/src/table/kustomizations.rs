@@ -1,9 +1,13 @@
-//! Finds the versions that a kustomization makes useless, if it lies beside a file of their environment and the layout lacks it there.
+//! Finds the versions that Kustomize may not render: it ignores their file, or a patch or an unlisted kustomization overrides them.
+
+use std::collections::BTreeSet;
 
 use edits::Edit;
 use model::paths::file_name;
 
-use super::{Cell, Flaw, FlawCause, Known, Table};
+use super::{Cell, Flaw, FlawCause, Key, KeysByFile, Known, Table, slot_of};
+use crate::doubts::patches::{Patch, may_override};
+use crate::file_names::is_kustomization;
 use crate::layout::{Chain, folder_of};
 use crate::outline::{Outline, is_set_by_kustomize, kustomize_image};
 
@@ -44,17 +48,85 @@ impl Known {
 }
 
 impl Table {
-    pub(crate) fn kustomization_against(&self, cell: &Cell) -> Option<Flaw> {
-        let key = self.written_key(cell);
-        self.known.kustomization_against(&cell.chain, &key.path, key.place.as_ref()?)
+    /// Why Kustomize may not render the version of this cell.
+    pub(crate) fn flaw_in_kustomize(&self, cell: &Cell, keys: &KeysByFile) -> Option<Flaw> {
+        let Key { path, place, .. } = self.written_key(cell);
+        let place = place.as_ref()?;
+        if self.is_unlisted(&cell.chain, path, place) {
+            return Some(Flaw { path: path.clone(), cause: FlawCause::UnlistedFile });
+        }
+        if let Some(flaw) = self.known.kustomization_against(&cell.chain, path, place) {
+            return Some(flaw);
+        }
+
+        let patch = self.patch_over(cell, keys)?;
+        let cause = if patch.is_wide && cell.chain.reads(&patch.file) && patch.unreachable_slots().is_none() {
+            FlawCause::WidePatch
+        } else {
+            FlawCause::UnappliedPatch { is_listed: cell.chain.reads(&patch.file), has_keys: patch.unreachable_slots().is_none() }
+        };
+        Some(Flaw { path: patch.file.clone(), cause })
     }
 
-    /// Those that stop a promotion. If another entry of the layout has the kustomization, the promotion copies its versions too.
-    pub(super) fn undeclared_kustomizations(&self) -> Vec<Flaw> {
-        let is_declared = |path: &str| self.known.layout.as_ref().is_some_and(|layout| layout.declared(path).is_some());
-        let flaws = self.lines.iter().flat_map(|line| &line.cells).filter_map(|cell| self.kustomization_against(cell));
-        flaws
-            .filter(|flaw| matches!(&flaw.cause, FlawCause::UnlistedKustomization { kustomization, .. } if !is_declared(kustomization)))
-            .collect()
+    /// Whether the place is in a Kubernetes object, and the kustomization of its folder does not mention the file, or only as a
+    /// patch of another object.
+    pub(crate) fn is_unlisted(&self, chain: &Chain, path: &str, place: &Edit) -> bool {
+        let outlines = &self.known.outlines;
+        let Some(object) = outlines.get(path).and_then(|own| own.any_at(place)?.object.as_deref()) else { return false };
+        let beside = chain.paths().filter(|other| is_kustomization(other) && folder_of(other) == folder_of(path));
+        let Some((outline, names)) = beside.filter_map(|other| outlines.get(other)).find_map(|own| Some((own, own.named_files.as_ref()?)))
+        else {
+            return false;
+        };
+
+        // The object in a patch with a target can have any name. The table only takes it for an earlier object with that name.
+        let patches = Vec::from_iter(outline.patches.iter().filter(|patch| patch.file == path));
+        let others = chain.files.iter().filter(|other| *other != path).filter_map(|other| outlines.get(other));
+        let has_other_target = !patches.is_empty()
+            && patches.iter().all(|patch| !patch.may_match(object))
+            && others.flat_map(Outline::all).any(|version| version.object.as_deref() == Some(object));
+        !is_kustomization(path) && (!names.contains(file_name(path)) || has_other_target)
+    }
+
+    /// A patch that Kustomize applies after the winner of the cell, and that may override it.
+    fn patch_over(&self, cell: &Cell, keys: &KeysByFile) -> Option<&Patch> {
+        let winner = self.key(cell);
+        // Kustomize applies `images` after the patches.
+        let place = winner.place.as_ref().filter(|place| kustomize_image(place).is_none())?;
+        let object_of = |key: &Key| self.known.version(key).and_then(|version| version.object.as_deref());
+
+        let overrides = |patch: &&Patch| {
+            let outlines = cell.chain.files.iter().filter_map(|path| self.known.outlines.get(path));
+            let mut objects = outlines.flat_map(Outline::all).filter_map(|version| version.object.as_deref());
+            let names_an_object = objects.any(|object| patch.names(object));
+            let is_for_winner = |other: Option<&str>| match (object_of(winner), other) {
+                (Some(object), Some(other)) if !patch.has_target => object == other,
+                (Some(object), _) if names_an_object => patch.names(object),
+                (Some(object), _) => patch.may_match(object),
+                (None, _) => true,
+            };
+            if let Some(slots) = patch.unreachable_slots() {
+                return is_for_winner(None) && may_override(slots, place);
+            }
+
+            let mut slots = BTreeSet::new();
+            for number in keys.get(&patch.file).into_iter().flatten() {
+                let key = &self.known.keys[*number];
+                let Some(its_place) = key.place.as_ref().filter(|place| patch.has(&key.path, place)) else { continue };
+                // The layout has the two in another order than the kustomization.
+                if cell.value.overridden().contains(number) {
+                    return true;
+                }
+                if is_for_winner(object_of(key)) {
+                    slots.insert(slot_of(its_place));
+                }
+            }
+            (patch.is_wide || !cell.chain.reads(&patch.file)) && may_override(&slots, place)
+        };
+
+        let later = cell.chain.after(&winner.path);
+        let is_in_later_folder = |path: &&String| later.iter().chain([&winner.path]).any(|other| folder_of(other) == folder_of(path));
+        let mut outlines = cell.chain.paths().filter(is_in_later_folder).filter_map(|path| self.known.outlines.get(path));
+        outlines.find_map(|outline| outline.patches.iter().rev().take_while(|patch| !patch.has(&winner.path, place)).find(overrides))
     }
 }

@@ -5,15 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use edits::Edit;
 use edits::images::KeyKind;
 use model::decide::values::Kept;
-use model::paths::file_name;
 use serde_json::Value;
 
-use super::{Cell, Flaw, FlawCause, Key, Table, slot_of};
+use super::{Cell, Flaw, FlawCause, Key, Table};
 use crate::app_version::is_empty;
-use crate::doubts::patches::{Patch, may_override};
 use crate::doubts::{chart_ignores, prints_other_number};
-use crate::file_names::is_kustomization;
-use crate::layout::{Chain, folder_of};
+use crate::layout::Chain;
 use crate::outline::{Outline, kustomize_image};
 use crate::preferred::instead_of;
 use crate::templates::Templates;
@@ -59,12 +56,6 @@ impl Table {
         {
             return own(FlawCause::UnsureEntry);
         }
-        if let Some(flaw) = self.kustomization_against(cell) {
-            return Some(flaw);
-        }
-        if self.is_unlisted(&cell.chain, path) {
-            return own(FlawCause::UnlistedFile);
-        }
         if let Some(other) = instead_of(self, &cell.chain, place, |path, place| self.value_at(keys, &cell.chain, path, place)) {
             return own(FlawCause::PreferredKey { key: name.clone(), other: edits::place(&other.at) });
         }
@@ -75,17 +66,7 @@ impl Table {
             return own(FlawCause::Number { key: name.clone() });
         }
 
-        let patch = self.patch_over(cell, keys)?;
-        Some(Flaw { path: patch.file.clone(), cause: FlawCause::UnappliedPatch { is_listed: cell.chain.reads(&patch.file) } })
-    }
-
-    /// Whether the file has Kubernetes objects, and the kustomization of its folder does not mention it. Kustomize then ignores it.
-    pub(crate) fn is_unlisted(&self, chain: &Chain, path: &str) -> bool {
-        let outlines = &self.known.outlines;
-        let beside = chain.files.iter().filter(|other| is_kustomization(other) && folder_of(other) == folder_of(path));
-        let mut lists = beside.filter_map(|other| outlines.get(other)?.named_files.as_ref());
-        let has_objects = || outlines.get(path).is_some_and(|own| own.all().any(|version| version.object.is_some()));
-        !is_kustomization(path) && lists.next().is_some_and(|names| !names.contains(file_name(path))) && has_objects()
+        self.flaw_in_kustomize(cell, keys)
     }
 
     /// The table has the values of versions, and of keys that requests have set. Of other keys, the chart knows whether they have one.
@@ -137,46 +118,5 @@ impl Table {
             }
         }
         keys
-    }
-
-    /// A patch that may override the winner of the cell, although the table has not applied it.
-    pub(crate) fn patch_over(&self, cell: &Cell, keys: &KeysByFile) -> Option<&Patch> {
-        let winner = self.key(cell);
-        // Kustomize applies `images` after the patches.
-        let place = winner.place.as_ref().filter(|place| kustomize_image(place).is_none())?;
-        let object_of = |key: &Key| self.known.version(key).and_then(|version| version.object.as_deref());
-
-        let overrides = |patch: &&Patch| {
-            if !patch.is_wide && cell.chain.reads(&patch.file) {
-                return false;
-            }
-            let outlines = cell.chain.files.iter().filter_map(|path| self.known.outlines.get(path));
-            let mut objects = outlines.flat_map(Outline::all).filter_map(|version| version.object.as_deref());
-            let names_an_object = objects.any(|object| patch.names(object));
-            let is_for_winner = |key: &Key| match (object_of(winner), object_of(key)) {
-                (Some(object), Some(other)) if !patch.has_target => object == other,
-                (Some(object), _) if names_an_object => patch.names(object),
-                (Some(object), _) => patch.may_match(object),
-                (None, _) => true,
-            };
-
-            let mut slots = BTreeSet::new();
-            for number in keys.get(&patch.file).into_iter().flatten() {
-                let key = &self.known.keys[*number];
-                let Some(slot) = key.place.as_ref().map(slot_of).filter(|slot| patch.may_have(slot)) else { continue };
-                if cell.value.keys.contains(number) {
-                    return false;
-                }
-                if is_for_winner(key) {
-                    slots.insert(slot);
-                }
-            }
-            may_override(&slots, place)
-        };
-
-        let later = cell.chain.after(&winner.path);
-        let is_in_later_folder = |path: &&String| later.iter().chain([&winner.path]).any(|other| folder_of(other) == folder_of(path));
-        let files = cell.chain.paths().filter(is_in_later_folder);
-        files.filter_map(|path| self.known.outlines.get(path)).flat_map(|outline| &outline.patches).find(overrides)
     }
 }

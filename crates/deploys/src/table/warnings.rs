@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use api::doubts::{Code, Doubt};
 use model::paths::SERVICES_FILE;
 
 use super::Table;
@@ -29,10 +30,12 @@ pub(crate) enum FlawCause {
     /// The templates of this chart may take another default for the empty tag.
     OtherDefault { chart: String, key: String },
     /// The file has a patch that the table has not applied.
-    UnappliedPatch { is_listed: bool },
+    UnappliedPatch { is_listed: bool, has_keys: bool },
+    /// The target of a listed patch may match several objects.
+    WidePatch,
     /// A replacement, a transformer, a component or a second entry may override the `images` of the file.
     UnsureEntry,
-    /// The kustomization of its folder does not mention the file.
+    /// The kustomization of its folder does not apply the file.
     UnlistedFile,
     /// The templates take the other key instead.
     PreferredKey { key: String, other: String },
@@ -55,17 +58,30 @@ impl Flaw {
     /// `None`: it concerns all images of the file.
     pub fn image(&self) -> Option<&str> {
         match &self.cause {
-            FlawCause::IdleEntry { image, .. } | FlawCause::UnlistedKustomization { image, .. } => Some(image),
+            FlawCause::IdleEntry { image, .. } => Some(image),
             FlawCause::UnreadableChart { .. }
+            | FlawCause::UnlistedKustomization { .. }
             | FlawCause::UnlistedBase { .. }
             | FlawCause::OtherDefault { .. }
             | FlawCause::UnappliedPatch { .. }
+            | FlawCause::WidePatch
             | FlawCause::UnsureEntry
             | FlawCause::UnlistedFile
             | FlawCause::PreferredKey { .. }
             | FlawCause::UnreadTag { .. }
             | FlawCause::Number { .. } => None,
         }
+    }
+
+    /// The doubt of a change that this flaw makes useless.
+    pub fn doubt(&self, may_read: &dyn Fn(&str) -> bool) -> Doubt {
+        let code = match self.cause {
+            _ if !may_read(&self.path) => Code::NotCompared,
+            FlawCause::UnlistedKustomization { .. } => Code::Overridden,
+            FlawCause::UnappliedPatch { .. } | FlawCause::WidePatch => Code::UnclearObject,
+            _ => Code::IgnoredField,
+        };
+        code.because(self.in_words_for(may_read))
     }
 
     /// A sentence without its full stop, for a reader of all files of the table.
@@ -99,17 +115,23 @@ impl Flaw {
                 format!("Muster shows no tag of {path} that a replacement, a transformer, a component or a second entry may override")
             }
             FlawCause::UnlistedFile => {
-                format!("Kustomize ignores {path}, because the kustomization beside it does not list it; add it there")
+                format!("Kustomize ignores {path}, because the kustomization beside it does not list it, or gives it another target")
             }
             FlawCause::PreferredKey { key, other } => {
                 format!("Muster does not show {key} of {path}, because the templates prefer {other}, which has a value")
             }
             FlawCause::UnreadTag { key } => format!("Muster does not show {key} of {path}, because no template of its chart reads it"),
             FlawCause::Number { key } => format!("Helm prints {key} of {path} in another form, as 1.1 for 1.10; put that tag in quotes"),
-            FlawCause::UnappliedPatch { is_listed } => {
-                let cure =
-                    if *is_listed { "give its target the name of one object".to_owned() } else { format!("list it in {SERVICES_FILE}") };
-                format!("Muster shows no version that the patch in {path} may override; {cure}")
+            FlawCause::UnappliedPatch { is_listed, has_keys } => {
+                let cure = match (is_listed, has_keys) {
+                    (false, true) => format!("list that patch in {SERVICES_FILE}"),
+                    (true, true) => format!("give the files in {SERVICES_FILE} the order of the patches"),
+                    (_, false) => format!("move that inline patch to a file, and list it in {SERVICES_FILE}"),
+                };
+                format!("a patch in {path} may override a version of its environment; {cure}")
+            }
+            FlawCause::WidePatch => {
+                format!("Muster shows no version that the patch in {path} may override; give its target the name of one object")
             }
             FlawCause::IdleEntry { image, renamed_by, new_name } => {
                 let name = if may_read(renamed_by) { format!("name: {new_name}") } else { "the new name".to_owned() };

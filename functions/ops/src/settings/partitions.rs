@@ -24,6 +24,7 @@ use crate::answer::{Answered, OpsAnswer};
 use crate::event::{Event, unknown_field, valid, wrong};
 use crate::settings::split::{DOES_NOT_PAY, NOT_TESTED_TOGETHER};
 use crate::settings::{renamed, rules};
+use crate::values::adopt_values::read_declared_files;
 
 /// Added to the answer that creates the partition `default`.
 const NEW_TARGETS: &str = "a grant for an unknown target creates the target in this partition, even if its name is a typing error; \
@@ -93,6 +94,10 @@ pub async fn set(relay: &Relay, event: Event, stop_at: Instant) -> Answered {
         if let Err(error) = pipeline::branch::stored_head(&relay.until(stop_at), &project).await {
             pipeline::branch::tell_unread(&project, &error);
         }
+    }
+    let has_new_folders = current.as_ref().is_none_or(|now| now.settings.allowed_prefixes != settings.allowed_prefixes);
+    if matches!(outcome, CommandOutcome::Done { .. }) && has_new_folders && !settings.closed {
+        warnings.extend(Box::pin(read_declared_files(relay, &key, stop_at)).await?);
     }
     // A dry run has stored neither these settings nor the moves.
     let mut others = partitions(&relay.store).await?;

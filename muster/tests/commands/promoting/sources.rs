@@ -173,6 +173,16 @@ async fn a_rollback_that_waits_for_an_approval_stops_each_promotion_of_its_versi
 }
 
 #[tokio::test]
+async fn a_lower_version_that_the_source_never_had_ends_a_promotion() {
+    let shop = with_v2_in_staging().await;
+    let id = shop.promotion("ann", "cart").await;
+
+    deploy(&shop, "v0").await;
+
+    shop.expect("bob", &format!("approve {id} --yes"), 1, ENDED).await;
+}
+
+#[tokio::test]
 async fn a_hold_of_a_higher_version_ends_no_promotion() {
     let shop = with_v2_in_staging().await;
     let id = shop.promotion("ann", "cart").await;

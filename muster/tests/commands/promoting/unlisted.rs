@@ -1,10 +1,13 @@
-//! A kustomization or a patch that the layout lacks can take the effect of a declared version away.
+//! A file that the layout lacks, or that Muster has not read yet, can take the effect of a declared version away.
+
+use model::paths::SERVICES_FILE;
 
 use super::Shop;
 use super::doubts::pod;
 
 const BASE: &str = "apps/cart/base/kustomization.yaml";
 const OVERLAY: &str = "apps/cart/prod/kustomization.yaml";
+const LAYOUT: &str = "environments: [prod]\nservices:\n- files: ['apps/{service}/base.yaml', 'apps/{service}/{environment}.yaml']\n";
 const HELD: &str = "prod gets a held value";
 
 async fn declaring(own_file: &str, overlay: &str) -> Shop {
@@ -45,9 +48,47 @@ async fn no_entry_and_no_other_patch_of_the_overlay_passes_a_hold() {
     shop.expect("olga", &format!("set {OVERLAY} images[name=r/cart].newTag=1.2.0 --create --wait"), 8, HELD).await;
     let containers = r#"spec.containers:=[{"name":"cart","image":"r/cart:1.2.0"}]"#;
     shop.expect("olga", &format!("set apps/cart/prod/more.yaml {containers} --create --wait"), 8, HELD).await;
+    let inline = serde_json::json!([{ "patch": r#"{"kind":"Pod","metadata":{"name":"cart"},"spec":{"containers":[{"name":"cart","image":"r/cart:6.6.6"}]}}"# }]);
+    shop.expect("olga", &format!("set {OVERLAY} patchesJson6902:={inline} --create --wait"), 8, HELD).await;
     shop.expect("olga", "set apps/cart/prod/more.yaml spec.priority:=5 --create --wait", 0, "").await;
 
     shop.commit(&[("apps/cart/staging/kustomization.yaml", &overlay.replace("[]", "[{name: r/cart, newTag: 2.0.5}]"))]).await;
     let set = "set apps/cart/staging/patch.yaml spec.containers[name=cart].image=r/cart:2.1.0 --wait";
     shop.expect("olga", set, 1, "must list it after apps/cart/staging/patch.yaml").await;
+}
+
+#[tokio::test]
+async fn a_promotion_has_a_doubt_if_the_source_may_run_another_version() {
+    let overlay = "resources: [../base]\npatches:\n- path: patch.yaml\n";
+    let shop = declaring("patch.yaml", overlay).await;
+    shop.promote("olga", "cart --dry-run", 0, "would promote").await;
+
+    let inline = serde_json::json!(pod("cart", "r/cart:1.5.0"));
+    shop.commit(&[("apps/cart/staging/kustomization.yaml", &format!("{overlay}- patch: {inline}\n"))]).await;
+    shop.promote("olga", "cart --dry-run", 1, "move that inline patch to a file").await;
+}
+
+#[tokio::test]
+async fn a_round_checks_a_service_that_the_last_commit_has_declared() {
+    let shop = Shop::new(&[]).await;
+    shop.expect("olga", "pause -m wait", 0, "").await;
+    let files = [("apps/cart/base.yaml", "imageTag: v1\n"), ("apps/cart/prod.yaml", "imageTag: v1\n")];
+    shop.commit(&files).await;
+    shop.expect("olga", "adopt -m read", 0, "").await;
+    let request = shop.send("olga", "set apps/cart/base.yaml imageTag=v2").await;
+
+    shop.commit(&[(SERVICES_FILE, LAYOUT)]).await;
+    shop.expect("olga", "resume -m go", 0, "").await;
+    shop.expect("olga", &format!("watch {request}"), 1, "no environment would get").await;
+}
+
+#[tokio::test]
+async fn a_partition_reads_the_declared_files_of_its_new_folder() {
+    let shop = Shop::new(&[]).await;
+    shop.expect("olga", "partition set default --allow access/ --allow envs/ -m narrow", 0, "").await;
+    shop.commit(&[("apps/cart/base.yaml", "imageTag: v1\n"), ("apps/cart/prod.yaml", "imageTag: v1\n"), (SERVICES_FILE, LAYOUT)]).await;
+    shop.expect("olga", "adopt -m read", 0, "").await;
+
+    shop.expect("olga", "partition set default --allow access/ --allow envs/ --allow apps/ -m wide", 0, "").await;
+    shop.expect("olga", "set apps/cart/base.yaml imageTag=v2 --wait", 1, "no environment would get").await;
 }

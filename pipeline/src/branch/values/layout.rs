@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use deploys::file::File;
-use deploys::file_names::{is_chart, is_kustomization};
+use deploys::file_names::is_chart;
 use deploys::layout::{ServiceLayout, Unusable};
 use deploys::outline::Outline;
 use model::paths::{SERVICES_FILE, is_allowed};
@@ -92,10 +92,7 @@ impl Recorder<'_> {
             let format = layout.and_then(|layout| layout.format_of(&path));
             let file = self.contents.text(head, &path).map(|text| File::new(&path, text, &places, &partition.settings.secrets, format));
             let outline = file.map_or_else(Outline::unknown, |file| Outline::of(&file, layout));
-            // Most kustomizations that the layout lacks only list files.
-            let is_needed = !is_kustomization(&path)
-                || layout.is_some_and(|layout| layout.declared(&path).is_some() || outline.may_override(&path, layout));
-            outlines.insert(path, is_needed.then_some(outline));
+            outlines.insert(path, Some(outline));
         }
 
         let earlier = service_layouts::outlines(store, &project.path, &project.target_branch).await?;

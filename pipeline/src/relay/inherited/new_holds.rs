@@ -40,7 +40,7 @@ impl Relay {
 
         let layouts = ServiceLayouts::read(&self.store).await?;
         let Some(layout) = layouts.stored(partition.as_str()) else { return Ok(false) };
-        let held = layout.held_readers(&self.store, &holds, &edited).await?;
+        let held = layout.readers_with_patches(&self.store, &holds.iter().map(|hold| hold.path.as_str()).collect()).await?;
         Ok(held.is_some_and(|held| edited.iter().any(|path| held.paths.contains(*path))))
     }
 }

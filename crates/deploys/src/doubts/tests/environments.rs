@@ -1,4 +1,5 @@
 mod effects;
+mod patches;
 
 use std::collections::BTreeSet;
 
@@ -8,7 +9,8 @@ use model::secrets::Patterns;
 use serde_json::{Value, json};
 
 use super::{places, set};
-use crate::doubts::{Environments, patches};
+use crate::doubts::Environments;
+use crate::doubts::patches::of_promotion;
 use crate::inheritance::{Readers, Texts};
 use crate::layout::ServiceLayout;
 use crate::table::Known;
@@ -176,7 +178,7 @@ fn a_promotion_needs_a_patch_for_several_objects_in_both_environments() {
         ]);
         let places = places();
         let files = readers(KUSTOMIZE, &texts, &[]).files(&texts, &places, Patterns::NONE);
-        in_words(&patches::of_promotion(&[chain("pre"), chain("prd")], &[image("shop/prd/patch.yaml", None)], &files))
+        in_words(&of_promotion(&[chain("pre"), chain("prd")], &[image("shop/prd/patch.yaml", None)], &files))
     };
     assert!(with("{kind: Deployment, name: shop}").starts_with("a patch in shop/pre/kustomization.yaml has a target"));
     assert_eq!(with("{kind: Deployment}"), "");

@@ -42,6 +42,12 @@ impl Image<'_> {
         self.name.ends_with(&format!("/{name}"))
     }
 
+    /// Whether it is an image, and may have the name of this chart. That is so if no file gives it a name.
+    fn may_be_named_like(&self, chart: &Self) -> bool {
+        let has_no_name = !self.is_chart() && self.keys().any(|key| key == self.name);
+        chart.is_chart() && (self.has_last_part(&chart.name) || has_no_name)
+    }
+
     fn keys(&self) -> impl Iterator<Item = String> {
         self.versions.iter().map(|version| key_of(version))
     }
@@ -69,7 +75,7 @@ pub(super) fn choose<'d>(deploy: &'d Deploy<'_>, files: &Files<'_>) -> Result<Im
     let mut names: Vec<String> = images.iter().map(|image| image.shown.clone()).collect();
     for (name, image) in names.iter_mut().zip(&images) {
         // A chart and an image can have one name, and the variants of an image do.
-        let is_alike = |other: &&Image<'_>| other.name == image.name || image.is_chart() && other.has_last_part(&image.name);
+        let is_alike = |other: &&Image<'_>| other.name == image.name || other.may_be_named_like(image);
         if image.shown == image.name && images.iter().filter(is_alike).count() > 1 {
             *name = image.keys().next().unwrap_or_else(|| image.shown.clone());
         }
@@ -78,6 +84,10 @@ pub(super) fn choose<'d>(deploy: &'d Deploy<'_>, files: &Files<'_>) -> Result<Im
     if let Some(typed) = deploy.given.image {
         let is_exact = |image: &Image<'_>| image.name == typed || image.shown == typed || image.keys().any(|key| key == typed);
         let has_exact_image = images.iter().any(|image| is_exact(image) && !image.is_chart());
+        let is_unclear = images.iter().any(|chart| chart.name == typed && images.iter().any(|image| image.may_be_named_like(chart)));
+        if is_unclear && !has_exact_image && images.iter().all(|image| image.keys().all(|key| key != typed)) {
+            return Err(Unplanned::Image(names));
+        }
         images.retain(|image| is_exact(image) || !has_exact_image && image.has_last_part(typed));
 
         // A key does not select the keys that have another tag, unless it stands for a name that the caller may not read.

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use deploys::file_names::is_kustomization;
 use deploys::table::{Key, Known};
 use deploys::versions::is_version;
 use model::decide::admit::route::{Sibling, route};
@@ -142,6 +143,9 @@ impl<'c> Reach<'c> {
         let mut versions = Present::read(store, &branches, &Vec::from_iter(&self.hidden)).await?.on_branch(branches.of(&self.home.key));
         versions.retain(|newest| matches!(newest.new, Kept::Value(_)) && is_version(&newest.path, &newest.key));
         let declared = known.outlines.extract_if(.., |path, _| self.partition_of(path).is_none()).map(|(path, _)| path);
+        // Most kustomizations that the layout lacks have no version.
+        let declared =
+            declared.filter(|path| !is_kustomization(path) || stored.layout.as_ref().is_some_and(|layout| layout.declared(path).is_some()));
         known.hidden =
             declared.chain(versions.into_iter().map(|newest| newest.path)).filter(|path| self.owner_of(path).is_some()).collect();
         Ok(Recorded { known, present, layout_blob_id: Some(stored.blob_id.clone()), layout_problem: stored.warning() })

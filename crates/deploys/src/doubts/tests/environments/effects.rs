@@ -11,7 +11,7 @@ fn chart<'t>(template: &'t str, shared: &'t str) -> Vec<(&'t str, &'t str)> {
 }
 
 /// The values that Deploys shows for `pre` and `prd`, and its warnings.
-fn shown(layout: &str, files: &[(&str, &str)]) -> (Vec<String>, String) {
+pub(super) fn shown(layout: &str, files: &[(&str, &str)]) -> (Vec<String>, String) {
     let mut table = crate::table::Table::new(readers(layout, &texts_of(files), &[]).known);
     table.hide_unsure();
     let cells = table.lines.iter().filter(|line| line.part.is_some()).flat_map(|line| &line.cells);
