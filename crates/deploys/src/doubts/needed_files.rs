@@ -19,7 +19,7 @@ use crate::table::Table;
 
 impl Readers {
     /// Keeps only the files that could give these edits a doubt, as far as the database knows them.
-    /// So the usual change of an environment's last file needs no other file.
+    /// So the usual change of the values of a chart, or of an entry of `images`, needs no other file.
     ///
     /// Returns the charts that seem to ignore a tag, or to prefer another key. A commit may just have changed their templates.
     pub fn keep_files_for_doubts(&mut self, edits: &[&FileEdit]) -> BTreeSet<String> {
@@ -61,11 +61,11 @@ impl Readers {
             let seems_unread = is_unread(&table, &chains, path, edit);
 
             let has_inline_version = outlines.get(path).is_some_and(|own| own.patches.iter().any(Patch::has_inline_version));
-            let has_unlisted = chains.iter().any(|chain| !chain.unlisted_kustomizations.is_empty());
-            let may_be_idle =
-                kustomize_image(edit).is_some_and(|name| has_inline_version || has_unlisted || !matching.contains(&(path, name)));
+            let meets_unlisted = chains.iter().any(|chain| table.known.kustomization_against(chain, path, edit).is_some());
+            let may_be_idle = kustomize_image(edit).is_some_and(|name| has_inline_version || !matching.contains(&(path, name)));
 
             if has_later_files
+                || meets_unlisted
                 || may_be_idle
                 || may_meet_patch
                 || may_have_other_use

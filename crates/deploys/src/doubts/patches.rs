@@ -31,25 +31,29 @@ pub(crate) struct Patch {
     name: Option<String>,
     /// The slots of its versions, if the kustomization has its text.
     inline: Option<BTreeSet<String>>,
-    /// The step to its item. `None`: no edit reaches an inline text, so the table has none of its keys.
-    #[serde(default)]
-    step: Option<Step>,
+    /// The steps to its item. `None`: no edit reaches an inline text, so the table has none of its keys.
+    steps: Option<[Step; 2]>,
 }
 
 impl Patch {
     pub(crate) fn all_of(kustomization: &str, documents: &[Value]) -> Vec<Self> {
-        let lists = documents.iter().flat_map(Self::lists_of);
-        let items = lists.flat_map(|items| items.iter().zip(steps_to(items)));
-        items.map(|(item, step)| Self { step: step.filter(|_| item.is_object()), ..Self::of(kustomization, item) }).collect()
+        let mut patches = Vec::new();
+        for (list, items) in documents.iter().flat_map(Self::lists_of) {
+            for (item, step) in items.iter().zip(steps_to(items)) {
+                let steps = step.filter(|_| item.is_object()).map(|step| [Step::Key(list.to_owned()), step]);
+                patches.push(Self { steps, ..Self::of(kustomization, item) });
+            }
+        }
+        patches
     }
 
     /// In the order in which Kustomize applies them.
-    fn lists_of(kustomization: &Value) -> impl Iterator<Item = &Vec<Value>> {
-        ["patchesStrategicMerge", "patches", "patchesJson6902"].into_iter().filter_map(|key| kustomization[key].as_array())
+    fn lists_of(kustomization: &Value) -> impl Iterator<Item = (&'static str, &Vec<Value>)> {
+        ["patchesStrategicMerge", "patches", "patchesJson6902"].into_iter().filter_map(|key| Some((key, kustomization[key].as_array()?)))
     }
 
     pub(super) fn items_of(kustomization: &Value) -> impl Iterator<Item = &Value> {
-        Self::lists_of(kustomization).flatten()
+        Self::lists_of(kustomization).flat_map(|(_, items)| items)
     }
 
     pub(super) fn of(kustomization: &str, item: &Value) -> Self {
@@ -68,7 +72,7 @@ impl Patch {
             kind,
             name,
             inline: inline.as_deref().map(slots_of_versions),
-            step: None,
+            steps: None,
         }
     }
 
@@ -78,12 +82,12 @@ impl Patch {
 
     /// Whether it has the key at this place.
     pub(crate) fn has(&self, path: &str, place: &Edit) -> bool {
-        self.file == path && (self.inline.is_none() || self.step.is_some() && self.step.as_ref() == place.at.get(1))
+        self.file == path && (self.inline.is_none() || self.steps.as_ref().is_some_and(|steps| place.at.starts_with(steps)))
     }
 
     /// The slots of its versions, if the table has no keys for them.
     pub(crate) fn unreachable_slots(&self) -> Option<&BTreeSet<String>> {
-        self.inline.as_ref().filter(|_| self.step.is_none())
+        self.inline.as_ref().filter(|_| self.steps.is_none())
     }
 
     /// Whether its target has exactly the name of this object.

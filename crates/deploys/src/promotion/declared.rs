@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api::doubts::Code;
+use api::doubts::{Code, Doubt};
 use model::decide::values::Kept;
 use model::decide::values::stages::{is_in, without_region};
 use model::request::FileEdit;
@@ -142,19 +142,8 @@ impl Pairing<'_> {
             service.other_files.extend(cell.chain.chart.clone().map_or_else(|| cell.chain.possible_charts(), |chart| [chart].into()));
         }
 
-        for flaw in from.iter().chain(&to).filter(|_| line.is_version).filter_map(|cell| table.flaw_in_kustomize(cell, &self.keys)) {
-            let is_compared = match &flaw.cause {
-                // A copy from one such patch to an equal one is exact.
-                FlawCause::WidePatch => true,
-                // It is another part of the service.
-                FlawCause::UnlistedKustomization { kustomization, .. } => {
-                    table.known.layout.as_ref().is_some_and(|layout| layout.declared(kustomization).is_some())
-                }
-                _ => false,
-            };
-            if !is_compared {
-                service.doubts.insert(flaw.doubt(&|path| !table.known.hidden.contains(path)));
-            }
+        if line.is_version {
+            service.doubts.extend(self.doubts_in_kustomize(&[&from[..], &to].concat()));
         }
 
         let values: BTreeSet<String> = from.iter().filter_map(|cell| version_in(table.key(cell))).collect();
@@ -209,6 +198,28 @@ impl Pairing<'_> {
             };
             service.versions.push(Version { pair: Pair { from, to }, is_sure, sides: sides.clone(), writing });
         }
+    }
+
+    /// `cells` are those of one version in the source and in the destination.
+    fn doubts_in_kustomize(&self, cells: &[&Cell]) -> Vec<Doubt> {
+        let known = &self.table.known;
+        let found = BTreeSet::from_iter(cells.iter().map(|cell| (cell.value.winner, self.table.flaw_in_kustomize(cell, &self.keys))));
+        // Both sides inherit it from the same files.
+        if cells.len() > 1 && found.len() == 1 {
+            return Vec::new();
+        }
+
+        let is_copied = |flaw: &Flaw| match &flaw.cause {
+            // A copy from one such patch to an equal one is exact.
+            FlawCause::WidePatch => true,
+            // Another entry of the layout has its versions.
+            FlawCause::UnlistedKustomization { kustomization, .. } => {
+                known.layout.as_ref().is_some_and(|layout| layout.declared(kustomization).is_some())
+            }
+            _ => false,
+        };
+        let flaws = found.into_iter().filter_map(|(_, flaw)| flaw).filter(|flaw| !is_copied(flaw));
+        flaws.map(|flaw| flaw.doubt(&|path| !known.hidden.contains(path))).collect()
     }
 
     /// If each environment follows a chart of its own, a promotion copies `appVersion`, and the tags stay empty.

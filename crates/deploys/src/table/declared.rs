@@ -74,7 +74,7 @@ struct Resolver<'k> {
     known: &'k Known,
     environments: &'k [String],
     by_path: BTreeMap<&'k str, Vec<usize>>,
-    /// Those that several services read.
+    /// Several services read each of them. An entry there belongs only to the services that have its image.
     shared_kustomizations: BTreeSet<&'k str>,
     flaws: BTreeSet<Flaw>,
 }
@@ -204,15 +204,18 @@ impl<'k> Resolver<'k> {
             by_image.entry(found.image).or_default().push(found);
         }
         let has_containers = by_image.keys().any(Option::is_some);
+        let mut own_entries = BTreeSet::new();
         for found in by_name {
             let renamed = self.take_renamed(chain, &found, &mut by_image);
-            let same_image = by_image.entry(found.selects).or_default();
-            same_image.extend(renamed);
-
-            let is_of_other_service = has_containers && same_image.is_empty() && self.shared_kustomizations.contains(found.path);
-            if is_of_other_service {
+            if !renamed.is_empty() || by_image.get(&found.selects).is_some_and(|same_image| !same_image.is_empty()) {
+                own_entries.insert((found.path, found.selects));
+            }
+            if has_containers && self.shared_kustomizations.contains(found.path) && !own_entries.contains(&(found.path, found.selects)) {
                 continue;
             }
+
+            let same_image = by_image.entry(found.selects).or_default();
+            same_image.extend(renamed);
             if let Some(idle) = self.idle_entry(chain, &found, same_image) {
                 self.flaws.insert(idle);
             } else if let Some(winner) = override_images(same_image, found) {
@@ -229,10 +232,11 @@ impl<'k> Resolver<'k> {
     fn take_renamed(&self, chain: &Chain, entry: &Found<'k>, by_image: &mut ByImage<'k>) -> Vec<Found<'k>> {
         let mut renamed = Vec::new();
         for (position, path) in chain.files[..entry.position].iter().enumerate() {
-            let names = self.known.outlines.get(path).into_iter().flat_map(|outline| &outline.new_names);
-            for (old, _) in names.filter(|(_, new)| entry.selects == Some(new.as_str())) {
-                let is_earlier = |found: &mut Found<'k>| found.position <= position || folder_of(found.path) == folder_of(path);
-                renamed.extend(by_image.entry(Some(old)).or_default().extract_if(.., is_earlier));
+            let Some(outline) = self.known.outlines.get(path).filter(|outline| !outline.new_names.is_empty()) else { continue };
+            for (old, winners) in by_image.iter_mut() {
+                if old.and_then(|old| outline.new_names.get(old)).is_some_and(|new| entry.selects == Some(new.as_str())) {
+                    renamed.extend(winners.extract_if(.., |found| found.position <= position || folder_of(found.path) == folder_of(path)));
+                }
             }
         }
         renamed

@@ -73,19 +73,20 @@ impl Table {
     pub(crate) fn is_unlisted(&self, chain: &Chain, path: &str, place: &Edit) -> bool {
         let outlines = &self.known.outlines;
         let Some(object) = outlines.get(path).and_then(|own| own.any_at(place)?.object.as_deref()) else { return false };
-        let beside = chain.paths().filter(|other| is_kustomization(other) && folder_of(other) == folder_of(path));
-        let Some((outline, names)) = beside.filter_map(|other| outlines.get(other)).find_map(|own| Some((own, own.named_files.as_ref()?)))
-        else {
-            return false;
-        };
+        let mut beside = chain.paths().filter(|other| is_kustomization(other) && folder_of(other) == folder_of(path));
+        let Some((kustomization, outline)) = beside.find_map(|other| outlines.get_key_value(other)) else { return false };
+        let Some(names) = outline.named_files.as_ref().filter(|_| !is_kustomization(path)) else { return false };
 
-        // The object in a patch with a target can have any name. The table only takes it for an earlier object with that name.
+        let is_patch = || {
+            let others = chain.files.iter().filter(|other| *other != path).filter_map(|other| outlines.get(other));
+            others.flat_map(Outline::all).any(|version| version.object.as_deref() == Some(object))
+        };
+        if !names.contains(file_name(path)) {
+            // Another tool may apply a whole object, such as an Application of Argo CD, unless the layout says that Kustomize does.
+            return chain.reads(kustomization) || is_patch();
+        }
         let patches = Vec::from_iter(outline.patches.iter().filter(|patch| patch.file == path));
-        let others = chain.files.iter().filter(|other| *other != path).filter_map(|other| outlines.get(other));
-        let has_other_target = !patches.is_empty()
-            && patches.iter().all(|patch| !patch.may_match(object))
-            && others.flat_map(Outline::all).any(|version| version.object.as_deref() == Some(object));
-        !is_kustomization(path) && (!names.contains(file_name(path)) || has_other_target)
+        !patches.is_empty() && patches.iter().all(|patch| !patch.may_match(object)) && is_patch()
     }
 
     /// A patch that Kustomize applies after the winner of the cell, and that may override it.
@@ -96,13 +97,16 @@ impl Table {
         let object_of = |key: &Key| self.known.version(key).and_then(|version| version.object.as_deref());
 
         let overrides = |patch: &&Patch| {
-            let outlines = cell.chain.files.iter().filter_map(|path| self.known.outlines.get(path));
-            let mut objects = outlines.flat_map(Outline::all).filter_map(|version| version.object.as_deref());
-            let names_an_object = objects.any(|object| patch.names(object));
+            if object_of(winner).is_some_and(|object| !patch.may_match(object)) {
+                return false;
+            }
+            let names_an_object = || {
+                let outlines = cell.chain.files.iter().filter_map(|path| self.known.outlines.get(path));
+                outlines.flat_map(Outline::all).filter_map(|version| version.object.as_deref()).any(|object| patch.names(object))
+            };
             let is_for_winner = |other: Option<&str>| match (object_of(winner), other) {
                 (Some(object), Some(other)) if !patch.has_target => object == other,
-                (Some(object), _) if names_an_object => patch.names(object),
-                (Some(object), _) => patch.may_match(object),
+                (Some(object), _) => patch.names(object) || !names_an_object(),
                 (None, _) => true,
             };
             if let Some(slots) = patch.unreachable_slots() {

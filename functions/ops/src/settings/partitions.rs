@@ -95,10 +95,6 @@ pub async fn set(relay: &Relay, event: Event, stop_at: Instant) -> Answered {
             pipeline::branch::tell_unread(&project, &error);
         }
     }
-    let has_new_folders = current.as_ref().is_none_or(|now| now.settings.allowed_prefixes != settings.allowed_prefixes);
-    if matches!(outcome, CommandOutcome::Done { .. }) && has_new_folders && !settings.closed {
-        warnings.extend(Box::pin(read_declared_files(relay, &key, stop_at)).await?);
-    }
     // A dry run has stored neither these settings nor the moves.
     let mut others = partitions(&relay.store).await?;
     others.retain(|one| one.key != key);
@@ -111,6 +107,10 @@ pub async fn set(relay: &Relay, event: Event, stop_at: Instant) -> Answered {
         let found = Box::pin(clashes::of_settings(relay, &key, &settings, &elsewhere, stop_at)).await?;
         warnings.extend(found.warnings);
         clashes = found.clashes;
+    }
+    let has_new_folders = current.as_ref().is_none_or(|now| now.settings.allowed_prefixes != settings.allowed_prefixes);
+    if matches!(outcome, CommandOutcome::Done { .. }) && has_new_folders && !settings.closed {
+        warnings.extend(Box::pin(read_declared_files(relay, &key, stop_at)).await?);
     }
     let is_shared = !others.is_empty();
     if sets_freeze {

@@ -179,7 +179,7 @@ async fn a_sender_learns_no_key_of_a_file_that_it_may_not_read() {
 
     for option in ["--dry-run", "--wait"] {
         let set = |words: &str| format!("set {} {words} {option}", path("base/cart"));
-        for words in ["image.tag=v2", "level=debug", "unknown=1 --create"] {
+        for words in ["image.tag=v2", "level=debug", "unknown=text --create"] {
             let refused = shop.expect("cy", &set(words), 1, "no environment would get").await;
             assert!(!format!("{refused:?}").contains("overrides"), "{refused:?}");
         }

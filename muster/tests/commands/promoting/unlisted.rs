@@ -92,3 +92,12 @@ async fn a_partition_reads_the_declared_files_of_its_new_folder() {
     shop.expect("olga", "partition set default --allow access/ --allow envs/ --allow apps/ -m wide", 0, "").await;
     shop.expect("olga", "set apps/cart/base.yaml imageTag=v2 --wait", 1, "no environment would get").await;
 }
+
+#[tokio::test]
+async fn an_image_that_both_environments_inherit_stops_no_promotion() {
+    let shop = declaring("kustomization.yaml", "resources: [../base]\nimages: [{name: r/cart, newTag: VERSION}]\n").await;
+    let with_sidecar = pod("cart", "r/cart:0.1.0") + "  - name: cache\n    image: redis:6\n";
+    shop.commit(&[("apps/cart/base/pod.yaml", &with_sidecar), (BASE, "resources: [pod.yaml]\nimages: [{name: redis, newTag: '7'}]\n")])
+        .await;
+    shop.promote("olga", "cart --yes --wait", 0, "Promoted 1 service").await;
+}

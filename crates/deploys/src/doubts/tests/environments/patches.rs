@@ -80,4 +80,14 @@ fn a_kustomization_of_all_services_gives_each_only_its_own_images() {
     let files =
         [("pre/shop.yaml", shop.as_str()), ("pre/mail.yaml", &mail), ("pre/kustomization.yaml", "images: [{name: r/shop, newTag: v2}]")];
     assert_eq!(shown(layout, &files).0, ["v5", "v2"]);
+
+    let renaming = ("pre/kustomization.yaml", "images: [{name: r/shop, newName: m/shop, newTag: v2, digest: 'sha256:11'}]");
+    assert_eq!(shown(layout, &[files[0], files[1], renaming]).0, ["v5", "sha256:11", "v2"]);
+}
+
+#[test]
+fn a_whole_object_beside_an_undeclared_kustomization_may_have_another_tool() {
+    let application = "kind: Application\nmetadata: {name: shop}\nspec: {source: {chart: shop, targetRevision: 1.0.0}}";
+    let files = [(PATCH, application), (KUSTOMIZATION, "resources: [../base]")];
+    assert_eq!([WITHOUT_KUSTOMIZATION, KUSTOMIZE].map(|layout| shown(layout, &files).0.len()), [1, 0]);
 }
