@@ -14,6 +14,7 @@ use serde_json::Value;
 
 use crate::app_version::is_empty;
 use crate::file::{File, Files};
+use crate::file_names::is_kustomization;
 use crate::layout::{Chain, ServiceLayout, last_with};
 use crate::outline::{Outline, kustomize_image};
 use crate::preferred::{candidates, has_value, overrides, value_in};
@@ -136,6 +137,12 @@ fn is_unsure(table: &Table, keys: &KeysByFile, key: &Key, environment: &str) -> 
     cells.any(|cell| table.flaw_in_kustomize(cell, keys).is_some())
 }
 
+/// The patches and components of its kustomizations.
+fn inputs_of<'t>(table: &'t Table, chain: &Chain) -> BTreeSet<&'t String> {
+    let outlines = chain.paths().filter(|path| is_kustomization(path)).filter_map(|path| table.known.outlines.get_key_value(path));
+    outlines.flat_map(|(path, outline)| outline.inputs().filter(move |input| *input != path)).collect()
+}
+
 /// Whether a later file has `null`, a text or a list in place of a map above this key. Helm then drops the key with its map.
 fn is_dropped(key: &Key, chain: &Chain, texts: &Texts) -> bool {
     let Some(place) = &key.place else { return false };
@@ -178,8 +185,10 @@ pub fn passed_hold<'p>(before: &'p Table, after: &Table, texts: [&Texts; 2], hol
         let [had_lost, has_lost] = texts.map(|texts| is_dropped(key, &cell.chain, texts));
         let [old_bypasses, new_bypasses] = texts.map(|texts| bypasses(before, key, &cell.chain, texts));
         let [was_unsure, is_unsure] = tables.each_ref().map(|(table, keys)| is_unsure(table, keys, key, environment));
+        // Muster has not read such a file.
+        let has_new_input = inputs_of(after, &cell.chain).difference(&inputs_of(before, &cell.chain)).any(|path| !cell.chain.reads(path));
         let has_more_overrides = overrides_of(after, hold, environment) > overrides_of(before, hold, environment);
-        let is_overridden = has_more_overrides || has_lost && !had_lost || is_unsure && !was_unsure;
+        let is_overridden = has_more_overrides || has_lost && !had_lost || is_unsure && !was_unsure || has_new_input;
         let follows_chart = || cells_with(after, key).any(|other| other.chain.environment == environment && other.empty_tag.is_some());
         let has_left_chart = cell.empty_tag.is_some() && !follows_chart();
         (old != new || had_image && !has_image || is_overridden || has_left_chart || !new_bypasses.is_subset(&old_bypasses))

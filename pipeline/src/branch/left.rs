@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use deploys::file_names::is_kustomization;
 use shared::StoreError;
 use shared::read::admit::rewritten::{FOUND, is_recorded};
 use shared::read::sweep::branches::{Position, RecentBatch};
@@ -125,7 +126,8 @@ impl Found<'_> {
         Ok(passed)
     }
 
-    /// An outline rests on other files, such as templates and components. A batch does not record what its edits of those do.
+    /// An outline rests on other files, such as templates and components. A batch does not record what its edits of those do, or
+    /// which patches it gives to a kustomization.
     async fn sources_of_outlines(&self, store: &Store) -> Result<Vec<String>, StoreError> {
         let mut files = Vec::new();
         for batch in self.recent.iter().filter(|batch| batch.merge_sha.is_some() && batch.ended_at >= Some(self.position.read_at)) {
@@ -136,7 +138,9 @@ impl Found<'_> {
         }
 
         let outlines = service_layouts::outlines(store, &self.moved.project.path, &self.moved.project.target_branch).await?;
-        files.retain(|path| outlines.values().any(|outline| outline.rests_on(path)));
+        files.retain(|path| {
+            is_kustomization(path) && outlines.contains_key(path) || outlines.values().any(|outline| outline.rests_on(path))
+        });
         Ok(files)
     }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{Entry, Fit, pattern};
+use crate::file_names::is_kustomization;
 
 /// The patterns, by their fixed beginning. That is a folder, or a whole path.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -37,7 +38,10 @@ impl Index {
         let candidates = folders.chain(["", path]).filter_map(|beginning| self.0.get(beginning)).flatten();
 
         let mut fits = Vec::new();
-        for Listed { pattern, entry, environment, is_own } in candidates {
+        // `{service}.yaml` does not mean the kustomization of its folder.
+        for Listed { pattern, entry, environment, is_own } in
+            candidates.filter(|one| is_kustomization(&one.pattern) == is_kustomization(path))
+        {
             fits.extend(pattern::read(pattern, path).map(|names| Fit { entry: *entry, environment, is_own: *is_own, names }));
         }
         fits.sort_by_key(|fit| fit.entry);

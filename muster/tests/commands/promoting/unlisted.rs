@@ -101,3 +101,18 @@ async fn an_image_that_both_environments_inherit_stops_no_promotion() {
         .await;
     shop.promote("olga", "cart --yes --wait", 0, "Promoted 1 service").await;
 }
+
+#[tokio::test]
+async fn a_patch_that_a_request_adds_passes_no_hold_and_counts_afterwards() {
+    let shop = declaring("patch.yaml", "resources: [../base]\npatches:\n- path: patch.yaml\n").await;
+    shop.commit(&[("apps/cart/prod/pin.yaml", &pod("cart", "r/cart:6.6.6"))]).await;
+    let patch = "apps/cart/prod/patch.yaml";
+    let set = |version: &str| format!("set {patch} spec.containers[name=cart].image.|tag={version} --wait");
+    shop.expect("olga", &set("1.1.0 --hold"), 0, "").await;
+
+    let add = format!(r#"set {OVERLAY} patches[+]:={{"path":"pin.yaml"}} --wait"#);
+    shop.expect("olga", &add, 8, HELD).await;
+    shop.expect("olga", &format!("release {patch} spec.containers[name=cart].image.|tag"), 0, "").await;
+    shop.expect("olga", &add, 0, "").await;
+    shop.expect("olga", &set("1.2.0"), 1, "a patch in apps/cart/prod/pin.yaml may override").await;
+}

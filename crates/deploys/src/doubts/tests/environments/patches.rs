@@ -81,6 +81,9 @@ fn a_kustomization_of_all_services_gives_each_only_its_own_images() {
         [("pre/shop.yaml", shop.as_str()), ("pre/mail.yaml", &mail), ("pre/kustomization.yaml", "images: [{name: r/shop, newTag: v2}]")];
     assert_eq!(shown(layout, &files).0, ["v5", "v2"]);
 
+    let with_base = layout.replace("files: [", "files: ['base/{service}.yaml', ");
+    assert_eq!(shown(&with_base, &[files[0], files[1], files[2], ("base/kustomization.yaml", "resources: []")]).0, ["v5", "v2"]);
+
     let renaming = ("pre/kustomization.yaml", "images: [{name: r/shop, newName: m/shop, newTag: v2, digest: 'sha256:11'}]");
     assert_eq!(shown(layout, &[files[0], files[1], renaming]).0, ["v5", "sha256:11", "v2"]);
 }
