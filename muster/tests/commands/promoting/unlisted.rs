@@ -48,7 +48,8 @@ async fn no_entry_and_no_other_patch_of_the_overlay_passes_a_hold() {
     shop.expect("olga", &format!("set {OVERLAY} images[name=r/cart].newTag=1.2.0 --create --wait"), 8, HELD).await;
     let containers = r#"spec.containers:=[{"name":"cart","image":"r/cart:1.2.0"}]"#;
     shop.expect("olga", &format!("set apps/cart/prod/more.yaml {containers} --create --wait"), 8, HELD).await;
-    let inline = serde_json::json!([{ "patch": r#"{"kind":"Pod","metadata":{"name":"cart"},"spec":{"containers":[{"name":"cart","image":"r/cart:6.6.6"}]}}"# }]);
+    let patch = r#"{"kind":"Pod","metadata":{"name":"cart"},"spec":{"containers":[{"name":"cart","image":"r/cart:6.6.6"}]}}"#;
+    let inline = serde_json::json!([{ "patch": patch }]);
     shop.expect("olga", &format!("set {OVERLAY} patchesJson6902:={inline} --create --wait"), 8, HELD).await;
     shop.expect("olga", "set apps/cart/prod/more.yaml spec.priority:=5 --create --wait", 0, "").await;
 
