@@ -164,10 +164,11 @@ macro_rules! select_requests {
                 'settled_at', DATE_FORMAT(request.settled_at, {RFC_3339}), 'changes_access', request.changes, \
                 'sequence', request.sequence, 'superseded_by', request.superseded_by, 'requester', request.requester, \
                 'reason', request.reason, 'clearance', request.clearance, 'proposal_id', proposal.proposal_id, \
-                'is_promoted', EXISTS (SELECT 1 FROM promotion_part FORCE INDEX (PRIMARY) WHERE promotion_part.id = request.operation_id), \
-                'may_return', request.status = {OperationStatus::Closed} AND request.withdraw_requested_at IS NULL \
+                'is_promoted', IF(EXISTS (SELECT 1 FROM promotion_part FORCE INDEX (PRIMARY) \
+                    WHERE promotion_part.id = request.operation_id), 1, 0), \
+                'may_return', IF(request.status = {OperationStatus::Closed} AND request.withdraw_requested_at IS NULL \
                     AND EXISTS (SELECT 1 FROM place_mark mark FORCE INDEX (PRIMARY) \
-                    WHERE mark.operation_id = request.operation_id AND mark.may_return = 1)), \
+                    WHERE mark.operation_id = request.operation_id AND mark.may_return = 1), 1, 0)), \
             CASE WHEN batch.mr_iid IS NOT NULL AND NOT (membership.outcome <=> {MemberOutcome::Expelled}) \
                 THEN JSON_OBJECT('iid', CAST(batch.mr_iid AS CHAR), 'url', batch.mr_url) END, \
             CASE WHEN binding.operation_id IS NOT NULL \
