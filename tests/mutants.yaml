@@ -2111,6 +2111,13 @@
   replacement: ""
   killers: [values::recording::costly::unread::one_process_takes_a_row_and_a_dead_one_loses_it]
 
+- id: R-partition-declared-files
+  what: "new folders of a branch with a layout are read before a round"
+  file: shared/src/transactions/operate/set_partition.rs
+  text: "unread::ask_for_declared_files(tx, &settings).await?"
+  replacement: "()"
+  killers: [values::recording::costly::layouts::a_new_folder_asks_for_all_files_only_on_a_branch_with_a_layout]
+
 - id: R-unread-done
   what: "the work of a row ends once"
   file: shared/src/transactions/sweep/note_work.rs

@@ -6,7 +6,7 @@ use deploys::file_names::is_kustomization;
 use shared::StoreError;
 use shared::read::admit::rewritten::{FOUND, is_recorded};
 use shared::read::sweep::branches::{Position, RecentBatch};
-use shared::read::sweep::unread::{UnreadFile, Work, WorkKind};
+use shared::read::sweep::unread::{BEHIND_LINE, UnreadFile, Work, WorkKind};
 use shared::read::values::current;
 use shared::store::Store;
 
@@ -17,8 +17,6 @@ use crate::service_layouts;
 
 /// So many merges that the head has left behind are compared with it.
 const PASSED_MERGES_MAX: usize = 4;
-/// The step of the rows that come after all new commits. A `Commits` row with it compares a passed merge with the head.
-pub(super) const BEHIND_LINE: u32 = u32::MAX;
 
 /// What a read has found. `position` is the one before.
 pub(super) struct Found<'f> {

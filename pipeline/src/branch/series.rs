@@ -8,9 +8,8 @@ use shared::StoreError;
 use shared::read::moves::to_carry;
 use shared::read::partitions::Partition;
 use shared::read::sweep::branches::RecentBatch;
-use shared::read::sweep::unread::{Unread, UnreadFile, Work, WorkKind};
+use shared::read::sweep::unread::{BEHIND_LINE, NEW_FOLDERS, Unread, UnreadFile, Work, WorkKind};
 
-use super::left::BEHIND_LINE;
 use super::line::{Line, parts};
 use super::moves::{self, Comparison, PATH_BYTES_MAX};
 use super::next::{PART_FILES, has_used_up_attempts, is_final, is_unlisted};
@@ -218,15 +217,19 @@ impl Reader<'_> {
     }
 
     pub(super) async fn list_all_files(&mut self, row: &Unread) -> Result<Vec<Work>, EffectError> {
-        let partitions = partitions_of(&self.relay.store, self.project).await?;
+        // The layout comes first, because a later change of the folders asks for all files only if it finds one.
         values::layout::refresh(&self.relay.store, self.project.at(&*self.relay.forge, &self.head)).await?;
+        let partitions = partitions_of(&self.relay.store, self.project).await?;
         let mut paths = BTreeSet::new();
         for partition in &partitions {
             let files = values::first::deploy_files(self.relay, self.project.at(&*self.relay.forge, &self.head), partition).await?;
             paths.extend(files.into_iter().map(|(path, _)| path));
         }
 
-        accesses::record_all(self.relay, &Moved::new(self.project, Some(&self.head), &self.head), &partitions).await?;
+        // The entries of a new folder are no edits. `adopt` records them.
+        if row.work.step != NEW_FOLDERS {
+            accesses::record_all(self.relay, &Moved::new(self.project, Some(&self.head), &self.head), &partitions).await?;
+        }
         Ok(file_rows(&row.work, paths.into_iter().map(UnreadFile::at), &partitions))
     }
 

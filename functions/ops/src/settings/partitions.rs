@@ -24,7 +24,6 @@ use crate::answer::{Answered, OpsAnswer};
 use crate::event::{Event, unknown_field, valid, wrong};
 use crate::settings::split::{DOES_NOT_PAY, NOT_TESTED_TOGETHER};
 use crate::settings::{renamed, rules};
-use crate::values::adopt_values::read_declared_files;
 
 /// Added to the answer that creates the partition `default`.
 const NEW_TARGETS: &str = "a grant for an unknown target creates the target in this partition, even if its name is a typing error; \
@@ -109,8 +108,12 @@ pub async fn set(relay: &Relay, event: Event, stop_at: Instant) -> Answered {
         clashes = found.clashes;
     }
     let has_new_folders = current.as_ref().is_none_or(|now| now.settings.allowed_prefixes != settings.allowed_prefixes);
-    if matches!(outcome, CommandOutcome::Done { .. }) && has_new_folders && !settings.closed {
-        warnings.extend(Box::pin(read_declared_files(relay, &key, stop_at)).await?);
+    if matches!(outcome, CommandOutcome::Done { .. }) && has_new_folders && !settings.closed && !transaction.command.dry_run {
+        // Deploys then shows the declared services of the new folders at once. Otherwise the next sweep reads them.
+        let project = pipeline::forge::ProjectRef::of(&settings);
+        if let Err(error) = pipeline::branch::catch_up_if_behind(&relay.until(stop_at), &project).await {
+            pipeline::branch::tell_unread(&project, &error);
+        }
     }
     let is_shared = !others.is_empty();
     if sets_freeze {

@@ -7,7 +7,6 @@ use api::ops::orders;
 use model::ids::PartitionKey;
 use pipeline::branch::values::first::Inventory;
 use pipeline::relay::{EffectError, Relay};
-use pipeline::service_layouts::ServiceLayouts;
 use shared::read::partitions::{partition, unknown_partition};
 
 use crate::access::branch;
@@ -30,16 +29,4 @@ pub async fn adopt(relay: &Relay, event: Event, stop_at: Instant) -> Answered {
             Ok(OpsAnswer::done(&AdoptedValues { new_values: inventory.values, next: (!inventory.is_finished).then_some(inventory.after) }))
         }
     }
-}
-
-/// A round checks a declared service only with the files that Muster has read. Returns a warning if some are left.
-pub(crate) async fn read_declared_files(relay: &Relay, key: &PartitionKey, stop_at: Instant) -> Answered<Option<String>> {
-    let has_layout = ServiceLayouts::read(&relay.store).await?.of(key.as_str()).is_some();
-    let Some(partition) = partition(&relay.store, key).await?.filter(|_| has_layout) else { return Ok(None) };
-
-    let mut inventory = Inventory::default();
-    if let Err(EffectError::Store(error)) = pipeline::branch::take_inventory(relay, &partition, &mut inventory, stop_at).await {
-        return Err(error.into());
-    }
-    Ok((!inventory.is_finished).then(|| "Muster has not read all files of the services in these folders; run `muster adopt`".to_owned()))
 }

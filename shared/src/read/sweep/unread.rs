@@ -7,6 +7,11 @@ use serde::{Deserialize, Serialize};
 use crate::error::StoreError;
 use crate::store::Store;
 
+/// The step of the rows that come after all new commits. A `Commits` row with it compares a passed merge with the head.
+pub const BEHIND_LINE: u32 = u32::MAX;
+/// The step of an `AllFiles` row that stands for no commit, but for the new folders of a partition.
+pub const NEW_FOLDERS: u32 = BEHIND_LINE - 1;
+
 /// The next step of a row.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]

@@ -208,6 +208,7 @@ impl Guarded for SetPartition {
             staying.is_some_and(|now| !now.settings.closed && now.settings.allowed_prefixes == settings.allowed_prefixes);
         if !has_same_folders && !settings.closed {
             left::take(tx, &self.partition, &settings).await?;
+            unread::ask_for_declared_files(tx, &settings).await?;
             for sibling in &siblings {
                 if let Err(why) = folders::take(tx, &sibling.key, &self.partition, &settings.allowed_prefixes).await? {
                     return refuse(CommandOutcome::Refused(PartitionRefusal::Sibling(why)));

@@ -90,7 +90,7 @@ impl Guarded for NoteWork {
     }
 }
 
-pub(super) async fn insert(tx: &mut Tx<'_>, project: &str, branch: &str, work: &[Work]) -> Result<(), StoreError> {
+pub(crate) async fn insert(tx: &mut Tx<'_>, project: &str, branch: &str, work: &[Work]) -> Result<(), StoreError> {
     for chunk in work.chunks(CHUNK) {
         let listed: Value = chunk.iter().map(row_of).collect();
         tx.write_exactly(chunk.len(), INSERT_ROWS, (project, branch, listed.to_string())).await?;

@@ -1,12 +1,16 @@
-//! What happens to the unread work of a branch when a partition leaves it. The rows stay while another partition is open there.
+//! What happens to the unread work of a branch when a partition gets folders there, or leaves it. The rows stay while another partition is
+//! open there.
 
 use model::ids::PartitionKey;
+use model::moment::Moment;
 use model::settings::Settings;
 use serde_json::json;
 
 use crate::error::StoreError;
 use crate::packet::CHUNK;
 use crate::read::partitions::Partition;
+use crate::read::sweep::unread::{NEW_FOLDERS, Work, WorkKind};
+use crate::transactions::sweep::note_work;
 use crate::tx::Tx;
 
 const LIST_ROWS: &str =
@@ -39,6 +43,30 @@ const END_WAITS: &str = "/* set_partition.end_waits_for_unread */ \
     UPDATE JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS listed \
     STRAIGHT_JOIN merge_batch_request waiting FORCE INDEX (PRIMARY) ON waiting.id = listed.id \
     SET waiting.unread_work_id = NULL, waiting.version = waiting.version + 1";
+
+const READ_POSITION_WITH_LAYOUT: &str = "/* set_partition.read_position_with_layout */ \
+    SELECT head_sha, last_number, read_at, CURRENT_TIMESTAMP(6) FROM branch_position \
+    WHERE project = ? AND target_branch = ? AND head_sha IS NOT NULL AND layout_blob_id IS NOT NULL";
+
+/// A round checks a declared service only with the files that Muster has read. With this row, it waits for those of the new folders.
+pub(super) async fn ask_for_declared_files(tx: &mut Tx<'_>, settings: &Settings) -> Result<(), StoreError> {
+    let Settings { project, target_branch, .. } = settings;
+    let position = tx.first::<(String, u64, Moment, Moment)>(READ_POSITION_WITH_LAYOUT, (project, target_branch)).await?;
+    let Some((head, number, read_at, now)) = position else { return Ok(()) };
+
+    let work = Work {
+        kind: WorkKind::AllFiles,
+        number,
+        step: NEW_FOLDERS,
+        since_sha: head.clone(),
+        since_at: read_at,
+        before_sha: head.clone(),
+        after_sha: head,
+        files: None,
+        found_at: now,
+    };
+    note_work::insert(tx, project, target_branch, &[work]).await
+}
 
 /// A row can stay on the old branch for ever, so no request of a partition that has moved waits for one.
 pub(super) async fn end_waits(tx: &mut Tx<'_>, partition: &PartitionKey) -> Result<(), StoreError> {
