@@ -58,14 +58,19 @@ async fn with_inputs(at: At<'_>, mut new: Texts, written: &Texts) -> ForgeResult
     Ok(all)
 }
 
-/// Adds to each outline what its components do to its entries. Only a component costs a call.
+/// Adds to each outline what other files do to its entries. Only a kustomization with entries costs calls.
 ///
 /// # Errors
 /// The forge did not answer.
-pub async fn read_components(at: At<'_>, outlines: Vec<&mut Outline>) -> ForgeResult<()> {
-    let components = texts_at(at, &outlines.iter().flat_map(|outline| &outline.components).cloned().collect()).await?;
-    for outline in outlines {
+pub async fn read_overlays(at: At<'_>, places: &Places, mut outlines: Vec<(&String, &mut Outline)>) -> ForgeResult<()> {
+    outlines.retain(|(_, outline)| outline.has_entries());
+    let components = texts_at(at, &outlines.iter().flat_map(|(_, outline)| &outline.components).cloned().collect()).await?;
+    let kustomizations = texts_at(at, &outlines.iter().map(|(path, _)| (*path).clone()).collect()).await?;
+    let texts = with_inputs(at, kustomizations, &Texts::new()).await?;
+
+    for (path, outline) in outlines {
         outline.read_components(&components);
+        outline.read_resources(&Resources::of(path, &texts, places));
     }
     Ok(())
 }

@@ -165,7 +165,9 @@ fn is_declared(leaf: &Leaf<'_>, declared: &[String], markers: &Markers<'_>) -> b
 fn field_of(leaf: &Leaf<'_>) -> Option<Field> {
     let mut keys = leaf.keys();
     // A parameter of Argo CD and a JSON patch name their key in a text.
-    if let Some(name) = leaf.holder["name"].as_str().filter(|_| keys.ends_with(&["helm", "parameters", "value"])) {
+    if keys.ends_with(&["helm", "parameters", "value"])
+        && let Some(name) = leaf.holder["name"].as_str()
+    {
         keys = name.split(['.', '/']).collect();
     } else if let Some((path, inside)) = leaves::operation_of(leaf.at) {
         keys = path.split(['.', '/']).chain(leaves::keys_of(inside)).collect();

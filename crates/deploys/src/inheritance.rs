@@ -137,8 +137,8 @@ fn is_unsure(table: &Table, keys: &KeysByFile, key: &Key, environment: &str) -> 
     cells.any(|cell| table.flaw_in_kustomize(cell, keys).is_some())
 }
 
-/// The patches and components of its kustomizations.
-fn inputs_of<'t>(table: &'t Table, chain: &Chain) -> BTreeSet<&'t String> {
+/// Of the kustomizations of one environment.
+fn patches_and_components<'t>(table: &'t Table, chain: &Chain) -> BTreeSet<&'t String> {
     let outlines = chain.paths().filter(|path| is_kustomization(path)).filter_map(|path| table.known.outlines.get_key_value(path));
     outlines.flat_map(|(path, outline)| outline.inputs().filter(move |input| *input != path)).collect()
 }
@@ -186,7 +186,9 @@ pub fn passed_hold<'p>(before: &'p Table, after: &Table, texts: [&Texts; 2], hol
         let [old_bypasses, new_bypasses] = texts.map(|texts| bypasses(before, key, &cell.chain, texts));
         let [was_unsure, is_unsure] = tables.each_ref().map(|(table, keys)| is_unsure(table, keys, key, environment));
         // Muster has not read such a file.
-        let has_new_input = inputs_of(after, &cell.chain).difference(&inputs_of(before, &cell.chain)).any(|path| !cell.chain.reads(path));
+        let has_new_input = patches_and_components(after, &cell.chain)
+            .difference(&patches_and_components(before, &cell.chain))
+            .any(|path| !cell.chain.reads(path));
         let has_more_overrides = overrides_of(after, hold, environment) > overrides_of(before, hold, environment);
         let is_overridden = has_more_overrides || has_lost && !had_lost || is_unsure && !was_unsure || has_new_input;
         let follows_chart = || cells_with(after, key).any(|other| other.chain.environment == environment && other.empty_tag.is_some());

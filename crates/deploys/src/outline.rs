@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::deployed::{Certainty, each_version};
+use crate::doubts::Resources;
 use crate::doubts::overlays::{Overlay, useless_by};
 use crate::doubts::patches::Patch;
 use crate::file::File;
@@ -66,6 +67,12 @@ pub struct Outline {
     /// The entries that these files make useless. [`Self::of`] leaves them out.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) useless_entries: BTreeSet<String>,
+    /// Of a kustomization with entries: the possible files of its resources and patches, at each depth. [`Self::of`] leaves them out.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    resources: BTreeSet<String>,
+    /// The entries that match no image in these files.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) idle_entries: BTreeSet<String>,
     #[serde(skip)]
     positions: Positions,
 }
@@ -142,7 +149,7 @@ impl Outline {
             for root in documents.iter().filter(|root| root["resources"].is_array() || root["bases"].is_array()) {
                 add_named_files(root, outline.named_files.get_or_insert_default());
             }
-            if outline.all().any(|version| kustomize_image(&version.place).is_some()) {
+            if outline.has_entries() {
                 let overlay = Overlay::of(file.path, file.text);
                 outline.unsure_entries = overlay.unsure_entries(documents);
                 outline.components = overlay.components;
@@ -150,6 +157,15 @@ impl Outline {
             outline.patches = Patch::all_of(file.path, documents);
         }
         outline
+    }
+
+    /// The names in a kustomization's `images` that get a version.
+    pub(crate) fn entries(&self) -> impl Iterator<Item = &str> {
+        self.all().filter_map(|version| kustomize_image(&version.place))
+    }
+
+    pub fn has_entries(&self) -> bool {
+        self.entries().next().is_some()
     }
 
     /// The files of its patches.
@@ -160,6 +176,11 @@ impl Outline {
     /// `texts` has those of its components that exist.
     pub fn read_components(&mut self, texts: &Texts) {
         self.useless_entries = useless_by(&self.components, texts);
+    }
+
+    pub fn read_resources(&mut self, resources: &Resources<'_>) {
+        self.resources = resources.paths();
+        self.idle_entries = self.entries().filter(|name| resources.lack(name)).map(str::to_owned).collect();
     }
 
     /// If they prefer other settings than before, the values of those must be read.
@@ -182,7 +203,9 @@ impl Outline {
 
     /// Whether a commit of this other file can change the outline.
     pub fn rests_on(&self, path: &str) -> bool {
-        self.settings.contains_key(path) || self.sources().any(|source| Path::new(path).starts_with(source))
+        self.settings.contains_key(path)
+            || self.resources.contains(path)
+            || self.sources().any(|source| Path::new(path).starts_with(source))
     }
 
     pub(crate) fn version_at(&self, place: &Edit) -> Option<&Version> {

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use api::doubts::{Code, Doubt};
+use edits::Format;
 use edits::images::ImageRef;
 use model::request::{ChangedPlace, FileEdit};
 use serde_json::Value;
@@ -13,6 +14,7 @@ use crate::file::File;
 use crate::file_names::is_kustomization;
 use crate::layout::folder_of;
 use crate::leaves::name_of;
+use crate::outline::resources_of;
 
 /// With one of these, a kustomization can get images from elsewhere.
 const OTHER_SOURCES: [&str; 6] = ["components", "configurations", "generators", "helmCharts", "replacements", "transformers"];
@@ -72,6 +74,11 @@ fn renamed_by(kustomization: &str, item: &Value, objects: &[&Value], name: &str)
     paths.map(|path| targets().filter(|object| object.pointer(path).is_some_and(|image| has_name(image, name))).count()).sum()
 }
 
+fn has_several_bases(file: &File<'_>) -> bool {
+    let folders = resources_of(file.documents().unwrap_or_default()).filter(|resource| Format::of(resource).is_none());
+    is_kustomization(file.path) && folders.count() > 1
+}
+
 pub(super) fn idle_entry(FileEdit { path, edit }: &FileEdit) -> Doubt {
     Code::IgnoredField.because(format!("{} matches no image; correct the name of that entry", ChangedPlace(Some(edit)).in_words(path)))
 }
@@ -111,6 +118,10 @@ pub(super) fn matches_nothing(name: &str, path: &str, layers: &[&File<'_>]) -> b
                 renamed += items.iter().map(|item| renamed_by(path, item, &objects, name)).sum::<usize>();
             }
         }
+    }
+    // Each base can rename the images of a shared one, so their order says nothing.
+    if layers.iter().any(|file| has_several_bases(file)) {
+        return layers.iter().all(|file| file.path == path || !file.text.contains(name));
     }
     has_resources && images_at(path, layers).values().filter(|image| **image == name).count() <= renamed
 }

@@ -175,7 +175,7 @@ impl<'e> Environments<'e> {
         for chain in chains {
             let Some(cell) = self.cell_won_by(file, chain) else { continue };
             let flaw = self.after.table.flaw_in_kustomize(cell, &self.after.keys);
-            flaws.insert(flaw.filter(|flaw| matches!(flaw.cause, FlawCause::UnappliedPatch { .. }))?);
+            flaws.insert(flaw.filter(|flaw| matches!(flaw.cause, FlawCause::UnappliedPatch { .. } | FlawCause::NewImage))?);
         }
         let flaw = flaws.first()?;
         Some(if may_read(&flaw.path) { flaw.doubt(may_read) } else { unexplained(file) })

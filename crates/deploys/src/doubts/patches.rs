@@ -40,7 +40,7 @@ impl Patch {
         let mut patches = Vec::new();
         for (list, items) in documents.iter().flat_map(Self::lists_of) {
             for (item, step) in items.iter().zip(steps_to(items)) {
-                let steps = step.filter(|_| item.is_object()).map(|step| [Step::Key(list.to_owned()), step]);
+                let steps = if item.is_object() { step.map(|step| [Step::Key(list.to_owned()), step]) } else { None };
                 patches.push(Self { steps, ..Self::of(kustomization, item) });
             }
         }
@@ -58,7 +58,7 @@ impl Patch {
 
     pub(super) fn of(kustomization: &str, item: &Value) -> Self {
         let relative = item["path"].as_str().or(item.as_str()).filter(|path| !path.contains(['\n', ':']));
-        let inline = item["patch"].as_str().or(item.as_str()).filter(|_| relative.is_none()).map(documents_of);
+        let inline = if relative.is_none() { item["patch"].as_str().or(item.as_str()).map(documents_of) } else { None };
         let target = &item["target"];
         let names = match inline.as_deref() {
             Some([only]) if !target.is_object() => [&only["kind"], &only["metadata"]["name"]],
@@ -87,7 +87,7 @@ impl Patch {
 
     /// The slots of its versions, if the table has no keys for them.
     pub(crate) fn unreachable_slots(&self) -> Option<&BTreeSet<String>> {
-        self.inline.as_ref().filter(|_| self.steps.is_none())
+        if self.steps.is_none() { self.inline.as_ref() } else { None }
     }
 
     /// Whether its target has exactly the name of this object.

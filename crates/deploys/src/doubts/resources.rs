@@ -39,26 +39,64 @@ pub fn inputs_of(path: &str, text: &str) -> Vec<String> {
 }
 
 /// One kustomization with all that it builds on.
-pub struct Resources<'r>(Vec<File<'r>>);
+pub struct Resources<'r> {
+    kustomization: String,
+    files: Vec<File<'r>>,
+    /// Of these files. They also have the paths that do not exist.
+    inputs: BTreeSet<String>,
+}
 
 impl<'r> Resources<'r> {
     /// `texts` has the kustomization, and those of its inputs that exist, at each depth.
     pub fn of(path: &str, texts: &'r Texts, places: &'r Places) -> Self {
-        let mut resources = Self(Vec::new());
-        resources.add(path, texts, places, &mut BTreeSet::new());
+        let mut resources = Self { kustomization: path.to_owned(), files: Vec::new(), inputs: BTreeSet::new() };
+        resources.add(path, texts, places);
         resources
     }
 
-    fn add(&mut self, path: &str, texts: &'r Texts, places: &'r Places, seen: &mut BTreeSet<&'r str>) {
+    fn add(&mut self, path: &str, texts: &'r Texts, places: &'r Places) {
         let Some((path, Ok(text))) = texts.get_key_value(path) else { return };
-        if seen.insert(path) {
-            inputs_of(path, text).iter().for_each(|input| self.add(input, texts, places, seen));
-            self.0.push(File::new(path, text, places, Patterns::NONE, None));
+        for input in inputs_of(path, text) {
+            if input != self.kustomization && self.inputs.insert(input.clone()) {
+                self.add(&input, texts, places);
+            }
         }
+        self.files.push(File::new(path, text, places, Patterns::NONE, None));
+    }
+
+    pub(crate) fn paths(&self) -> BTreeSet<String> {
+        self.inputs.clone()
+    }
+
+    /// Whether Muster is sure that no container has an image with this name.
+    pub(crate) fn lack(&self, image: &str) -> bool {
+        matches_nothing(image, &self.kustomization, &Vec::from_iter(&self.files))
     }
 
     /// A doubt if the edit sets an entry that matches no container. It names no other file, because the sender may not be allowed to read it.
     pub fn doubt(&self, file: &FileEdit) -> Option<Doubt> {
-        matches_nothing(kustomize_image(&file.edit)?, &file.path, &Vec::from_iter(&self.0)).then(|| idle_entry(file))
+        self.lack(kustomize_image(&file.edit)?).then(|| idle_entry(file))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn two_bases_can_give_a_shared_image_two_names() {
+        let renaming = |name: &str| format!("resources: [../generic]\nnamePrefix: {name}-\nimages: [{{name: app, newName: r/{name}}}]");
+        let pod = "kind: Pod\nmetadata: {name: app}\nspec: {containers: [{name: app, image: app}]}";
+        let files = [
+            ("generic/kustomization.yaml", "resources: [pod.yaml]".to_owned()),
+            ("generic/pod.yaml", pod.to_owned()),
+            ("web/kustomization.yaml", renaming("web")),
+            ("worker/kustomization.yaml", renaming("worker")),
+            ("prd/kustomization.yaml", "resources: [../web, ../worker]".to_owned()),
+        ];
+        let texts = Texts::from(files.map(|(path, text)| (path.to_owned(), Ok(text))));
+        let places = Places::of_path_template("access/{target_key}/{subject_id}.json");
+        let resources = Resources::of("prd/kustomization.yaml", &texts, &places);
+        assert_eq!(["r/web", "r/worker", "r/wrker"].map(|image| resources.lack(image)), [false, false, true]);
     }
 }

@@ -16,6 +16,7 @@ use crate::differences::sources_for;
 use crate::doubts::FollowedChart;
 use crate::layout::{Chain, Part};
 use crate::outline;
+use crate::services::is_within;
 use crate::table::{Cell, Flaw, FlawCause, KeysByFile, Layers, Line, Table, slot_of};
 
 struct Pairing<'p> {
@@ -143,7 +144,7 @@ impl Pairing<'_> {
         }
 
         if line.is_version {
-            service.doubts.extend(self.doubts_in_kustomize(&[&from[..], &to].concat()));
+            service.doubts.extend(self.doubts_in_kustomize(&line.service, &[&from[..], &to].concat()));
         }
 
         let values: BTreeSet<String> = from.iter().filter_map(|cell| version_in(table.key(cell))).collect();
@@ -201,7 +202,7 @@ impl Pairing<'_> {
     }
 
     /// `cells` are those of one version in the source and in the destination.
-    fn doubts_in_kustomize(&self, cells: &[&Cell]) -> Vec<Doubt> {
+    fn doubts_in_kustomize(&self, service: &str, cells: &[&Cell]) -> Vec<Doubt> {
         let known = &self.table.known;
         let found = BTreeSet::from_iter(cells.iter().map(|cell| (cell.value.winner, self.table.flaw_in_kustomize(cell, &self.keys))));
         // Both sides inherit it from the same files.
@@ -212,9 +213,13 @@ impl Pairing<'_> {
         let is_copied = |flaw: &Flaw| match &flaw.cause {
             // A copy from one such patch to an equal one is exact.
             FlawCause::WidePatch => true,
-            // Another entry of the layout has its versions.
-            FlawCause::UnlistedKustomization { kustomization, .. } => {
-                known.layout.as_ref().is_some_and(|layout| layout.declared(kustomization).is_some())
+            // Nothing is copied here, and the operation has a line of its own.
+            FlawCause::NewImage => cells.len() > 1 && cells.iter().all(|cell| cell.value.winner == cells[0].value.winner),
+            // Another entry of the layout gives its versions to the same service.
+            FlawCause::UnlistedKustomization { kustomization, image } => {
+                let lines = self.table.lines.iter().filter(|line| line.part.is_some() && is_within(&line.service, service));
+                let mut keys = lines.flat_map(|line| &line.cells).map(|cell| self.table.key(cell));
+                keys.any(|key| key.path == *kustomization && key.place.as_ref().and_then(outline::kustomize_image) == Some(image))
             }
             _ => false,
         };

@@ -28,12 +28,18 @@ impl Table {
     pub fn hide_unsure(&mut self) {
         let keys = self.keys_by_file();
         let mut flaws = BTreeSet::new();
+        let patches = self.unlisted_patches();
         let mut lines = std::mem::take(&mut self.lines);
         for line in &mut lines {
             for cell in &mut line.cells {
                 flaws.extend(self.leave_unsure_chart(cell));
             }
             line.cells.retain(|cell| {
+                let path = &self.key(cell).path;
+                if line.is_version && line.part.is_none() && patches.contains(path) {
+                    flaws.insert(Flaw { path: path.clone(), cause: FlawCause::UnappliedPatch { is_listed: false, has_keys: true } });
+                    return false;
+                }
                 let Some(flaw) = self.flaw_of(cell, &keys) else { return true };
                 flaws.insert(flaw);
                 false
@@ -51,10 +57,13 @@ impl Table {
         let place = place.as_ref()?;
         let own = |cause: FlawCause| Some(Flaw { path: path.clone(), cause });
 
-        if let Some((image, outline)) = kustomize_image(place).zip(self.known.outlines.get(path))
-            && (outline.unsure_entries.contains(image) || outline.useless_entries.contains(image))
-        {
-            return own(FlawCause::UnsureEntry);
+        if let Some((image, outline)) = kustomize_image(place).zip(self.known.outlines.get(path)) {
+            if outline.unsure_entries.contains(image) || outline.useless_entries.contains(image) {
+                return own(FlawCause::UnsureEntry);
+            }
+            if outline.idle_entries.contains(image) {
+                return self.flaw_in_kustomize(cell, keys).or_else(|| own(FlawCause::UnusedEntry { image: image.to_owned() }));
+            }
         }
         if let Some(other) = instead_of(self, &cell.chain, place, |path, place| self.value_at(keys, &cell.chain, path, place)) {
             return own(FlawCause::PreferredKey { key: name.clone(), other: edits::place(&other.at) });

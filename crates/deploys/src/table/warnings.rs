@@ -25,6 +25,8 @@ pub(crate) enum FlawCause {
     UnlistedBase { base: String, environment: String },
     /// An entry of `images` has a name that an earlier file has replaced.
     IdleEntry { image: String, renamed_by: String, new_name: String },
+    /// No resource of the kustomization has the image of an entry.
+    UnusedEntry { image: String },
     /// The kustomization beside the file sets or renames this image, and the list of the environment lacks it.
     UnlistedKustomization { image: String, kustomization: String },
     /// The templates of this chart may take another default for the empty tag.
@@ -33,6 +35,8 @@ pub(crate) enum FlawCause {
     UnappliedPatch { is_listed: bool, has_keys: bool },
     /// The target of a listed patch may match several objects.
     WidePatch,
+    /// An operation gives the container at some position an image with a new name.
+    NewImage,
     /// A replacement, a transformer, a component or a second entry may override the `images` of the file.
     UnsureEntry,
     /// The kustomization of its folder does not apply the file.
@@ -51,20 +55,21 @@ pub(crate) fn shown_path<'p>(path: &'p str, may_read: &dyn Fn(&str) -> bool) -> 
 }
 
 fn of_forbidden_file() -> String {
-    format!("a file that you may not read does not fit {SERVICES_FILE}; `muster doctor` names the cause")
+    format!("a file that you may not read does not fit {SERVICES_FILE}; an operator sees the cause with `muster deploys`")
 }
 
 impl Flaw {
     /// `None`: it concerns all images of the file.
     pub fn image(&self) -> Option<&str> {
         match &self.cause {
-            FlawCause::IdleEntry { image, .. } => Some(image),
+            FlawCause::IdleEntry { image, .. } | FlawCause::UnusedEntry { image } => Some(image),
             FlawCause::UnreadableChart { .. }
             | FlawCause::UnlistedKustomization { .. }
             | FlawCause::UnlistedBase { .. }
             | FlawCause::OtherDefault { .. }
             | FlawCause::UnappliedPatch { .. }
             | FlawCause::WidePatch
+            | FlawCause::NewImage
             | FlawCause::UnsureEntry
             | FlawCause::UnlistedFile
             | FlawCause::PreferredKey { .. }
@@ -78,7 +83,7 @@ impl Flaw {
         let code = match self.cause {
             _ if !may_read(&self.path) => Code::NotCompared,
             FlawCause::UnlistedKustomization { .. } => Code::Overridden,
-            FlawCause::UnappliedPatch { .. } | FlawCause::WidePatch => Code::UnclearObject,
+            FlawCause::UnappliedPatch { .. } | FlawCause::WidePatch | FlawCause::NewImage => Code::UnclearObject,
             _ => Code::IgnoredField,
         };
         code.because(self.in_words_for(may_read))
@@ -133,6 +138,12 @@ impl Flaw {
             FlawCause::WidePatch => {
                 format!("Muster shows no version that the patch in {path} may override; give its target the name of one object")
             }
+            FlawCause::NewImage => {
+                format!(
+                    "a patch in {path} sets an image by its position, so Muster cannot tell its container; set that image in `images` instead"
+                )
+            }
+            FlawCause::UnusedEntry { image } => format!("images[name={image}] of {path} matches no image; correct the name of that entry"),
             FlawCause::IdleEntry { image, renamed_by, new_name } => {
                 let name = if may_read(renamed_by) { format!("name: {new_name}") } else { "the new name".to_owned() };
                 let renamed_by = shown_path(renamed_by, may_read);

@@ -40,7 +40,7 @@ pub async fn run(relay: &Relay, event: Event, caller: Option<&Identity>) -> Answ
     let project = ProjectRef::of(&reach.home.settings);
     let at = project.at(&*relay.forge, commit);
     let (mut table, layout_problem) = Box::pin(files::table(&relay.store, at, &reach)).await?;
-    Box::pin(files::hide_unsure(&relay.store, at, &mut table)).await?;
+    Box::pin(files::hide_unsure(&relay.store, at, &reach.home.settings.places(), &mut table)).await?;
     let all = rows::of(&table, &reach);
     let count = all.len();
 

@@ -1,5 +1,6 @@
 //! A file that the layout lacks, or that Muster has not read yet, can take the effect of a declared version away.
 
+use local::gitlab::Fault;
 use model::paths::SERVICES_FILE;
 
 use super::Shop;
@@ -83,15 +84,70 @@ async fn a_round_checks_a_service_that_the_last_commit_has_declared() {
     shop.expect("olga", &format!("watch {request}"), 1, "no environment would get").await;
 }
 
+const WIDEN: &str = "partition set default --allow access/ --allow envs/ --allow apps/ -m wide";
+
+async fn without_the_folder_apps() -> Shop {
+    let shop = Shop::new(&[]).await;
+    shop.expect("olga", "partition set default --allow access/ --allow envs/ --allow !access/db/ -m narrow", 0, "").await;
+    shop.commit(&[("apps/cart/base.yaml", "imageTag: v1\n"), ("apps/cart/prod.yaml", "imageTag: v3\n"), (SERVICES_FILE, LAYOUT)]).await;
+    shop.commit(&[("access/db/ann.json", "{\"role\": \"reader\"}\n")]).await;
+    shop.expect("olga", "adopt -m read", 0, "").await;
+    shop
+}
+
 #[tokio::test]
 async fn a_partition_reads_the_declared_files_of_its_new_folder() {
-    let shop = Shop::new(&[]).await;
-    shop.expect("olga", "partition set default --allow access/ --allow envs/ -m narrow", 0, "").await;
-    shop.commit(&[("apps/cart/base.yaml", "imageTag: v1\n"), ("apps/cart/prod.yaml", "imageTag: v1\n"), (SERVICES_FILE, LAYOUT)]).await;
-    shop.expect("olga", "adopt -m read", 0, "").await;
-
-    shop.expect("olga", "partition set default --allow access/ --allow envs/ --allow apps/ -m wide", 0, "").await;
+    let shop = without_the_folder_apps().await;
+    shop.expect("olga", WIDEN, 0, "").await;
+    shop.expect("olga", "deploys", 0, "prod\tv3").await;
     shop.expect("olga", "set apps/cart/base.yaml imageTag=v2 --wait", 1, "no environment would get").await;
+
+    // The entries of a new folder are no edits by hand.
+    assert!(!shop.run("olga", "accesses").await.out.contains("ann"));
+    shop.expect("olga", "adopt -m new", 0, "").await;
+    shop.expect("olga", "accesses", 0, "ann").await;
+}
+
+#[tokio::test]
+async fn a_round_reads_a_new_folder_that_the_forge_did_not_list_in_time() {
+    let shop = without_the_folder_apps().await;
+    shop.journey.forge.inject(Fault::bad_gateway("GET", "path=apps").times(u32::MAX));
+    shop.expect("olga", WIDEN, 0, "").await;
+    assert!(!shop.expect("olga", "deploys", 0, "").await.out.contains("v3"));
+
+    shop.journey.forge.clear_faults();
+    shop.expect("olga", "set apps/cart/base.yaml imageTag=v2 --wait", 1, "no environment would get").await;
+}
+
+#[tokio::test]
+async fn deploys_shows_an_entry_only_while_a_resource_has_its_image() {
+    let overlay = "resources: [../base]\nimages: [{name: r/cart, newTag: VERSION}]\n";
+    let files = [
+        ("apps/cart/base/pod.yaml", &*pod("cart", "r/cart")),
+        (BASE, "resources: [pod.yaml]\n"),
+        ("apps/cart/ENV/kustomization.yaml", overlay),
+    ];
+    let shop = Shop::with_entries("- files: 'apps/{service}/{environment}/kustomization.yaml'", &files).await;
+    shop.expect("olga", "deploys", 0, "prod\t1.0.0").await;
+
+    for (image, is_shown) in [("m/cart", false), ("r/cart", true)] {
+        shop.commit(&[("apps/cart/base/pod.yaml", &pod("cart", image))]).await;
+        let fits = async || Some(shop.run("olga", "deploys").await).filter(|shown| shown.out.contains("1.0.0") == is_shown);
+        let shown = muster_tests::deadline::until("the table after the commit", fits).await;
+        assert_eq!(shown.err.contains("matches no image"), !is_shown, "{shown:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_promotion_trusts_only_a_kustomization_of_the_same_service() {
+    let overlay = "resources: [pod.yaml]\nimages: [{name: r/cart, newTag: VERSION}]\n";
+    let files = [("apps/cart/ENV/pod.yaml", &*pod("cart", "r/cart:0.1.0")), ("apps/cart/ENV/kustomization.yaml", overlay)];
+    for (name, code, said) in [("cart", 0, "would promote"), ("other", 1, "sets or renames the image r/cart")] {
+        let entries = format!(
+            "- files: 'apps/{{service}}/{{environment}}/pod.yaml'\n- {{name: {name}, files: 'apps/cart/{{environment}}/kustomization.yaml'}}"
+        );
+        Shop::with_entries(&entries, &files).await.promote("olga", "cart --dry-run", code, said).await;
+    }
 }
 
 #[tokio::test]

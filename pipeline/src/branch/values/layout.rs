@@ -17,7 +17,7 @@ use super::{Recorder, outrun};
 use crate::charts::{read_preferred_settings, read_templates};
 use crate::contents::{at_paths, texts};
 use crate::forge::{At, ProjectRef};
-use crate::overlays::read_components;
+use crate::overlays::read_overlays;
 use crate::relay::EffectError;
 use crate::service_layouts::{self, LayoutFile, ServiceLayouts, StoredLayout};
 
@@ -101,7 +101,8 @@ impl Recorder<'_> {
                 outlines.entry(path.clone()).or_insert_with(|| Some(outline.clone()));
             }
         }
-        Box::pin(read_components(project.at(&*self.relay.forge, head), outlines.values_mut().flatten().collect())).await?;
+        let existing = outlines.iter_mut().filter_map(|(path, outline)| Some((path, outline.as_mut()?))).collect();
+        Box::pin(read_overlays(project.at(&*self.relay.forge, head), &places, existing)).await?;
 
         let exists = |path: &str| outlines.get(path).map_or_else(|| earlier.contains_key(path), Option::is_some);
         // The copy of a dependency is no chart of a service, unless the layout has its values.

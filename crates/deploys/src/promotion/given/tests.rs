@@ -132,6 +132,9 @@ fn a_chart_and_an_image_of_one_name_are_named_by_their_keys() {
     let texts = [("shop/pre.yaml", "chart: {chart: shop, version: 1.0.0}\nimage: {repository: shop, tag: v1}")];
     assert_eq!(planned(HELM, &texts, "shop pre v3 shop"), Err(Unplanned::Image(vec!["image.tag".to_owned(), "chart.version".to_owned()])));
     assert_eq!(planned(HELM, &texts, "shop pre 1.1.0 chart.version").unwrap(), "shop/pre.yaml chart.version=1.1.0");
+
+    let without_name = [("shop/pre.yaml", "chart: {chart: shop, version: 1.0.0}\nimage: {tag: v1}")];
+    assert!(matches!(planned(HELM, &without_name, "shop pre v3 shop"), Err(Unplanned::Image(_))));
 }
 
 #[test]

@@ -11,8 +11,9 @@ use model::paths::{SERVICES_FILE, included, is_allowed};
 use pipeline::charts::{read_preferred_settings, read_templates};
 use pipeline::contents::{at_paths, texts};
 use pipeline::forge::{At, Depth, ForgeError, ForgeResult};
-use pipeline::overlays::read_components;
+use pipeline::overlays::read_overlays;
 use pipeline::service_layouts::{self, LayoutFile};
+use places::Places;
 use shared::store::Store;
 
 use crate::answer::Answered;
@@ -43,8 +44,8 @@ pub(super) async fn table(store: &Store, at: At<'_>, reach: &Reach<'_>) -> Answe
     Ok((table, problem))
 }
 
-/// The templates and the components of that commit say what a tag has meant.
-pub(super) async fn hide_unsure(store: &Store, at: At<'_>, table: &mut Table) -> Answered<()> {
+/// The templates, components and resources of that commit say what a tag has meant.
+pub(super) async fn hide_unsure(store: &Store, at: At<'_>, places: &Places, table: &mut Table) -> Answered<()> {
     let charts = table.charts();
     if !charts.is_empty() {
         let stored = service_layouts::outlines(store, &at.project.path, &at.project.target_branch).await?;
@@ -53,7 +54,7 @@ pub(super) async fn hide_unsure(store: &Store, at: At<'_>, table: &mut Table) ->
     if let Some(layout) = &table.known.layout {
         read_preferred_settings(at, layout, &mut table.known.outlines, &|_| true).await.map_err(|error| unread(error.into()))?;
     }
-    read_components(at, table.known.outlines.values_mut().collect()).await.map_err(|error| unread(error.into()))?;
+    read_overlays(at, places, table.known.outlines.iter_mut().collect()).await.map_err(|error| unread(error.into()))?;
     table.hide_unsure();
     Ok(())
 }

@@ -40,6 +40,30 @@ fn each_form_of_a_later_patch_may_override_a_version() {
 }
 
 #[test]
+fn an_operation_with_a_new_image_may_replace_each_container_of_its_list() {
+    let with = |path: &str, value: Value| {
+        let operation = json!([{ "op": "add", "path": format!("/spec/template/spec/{path}"), "value": value }]).to_string();
+        is_unsure(KUSTOMIZE, &format!("patches: [{OWN}, {{target: {{kind: Deployment, name: shop}}, patch: {}}}]", json!(operation)))
+    };
+    assert!(with("containers/0/image", json!("m/shop:v0")));
+    assert!(!with("initContainers/0/image", json!("m/tool:v0")));
+    assert!(!with("containers/1", json!({ "name": "proxy", "image": "m/proxy:v0" })));
+}
+
+#[test]
+fn deploys_shows_no_version_of_a_patch_that_the_layout_lacks() {
+    let [base, first, last] = ["r/shop:v1", "r/shop:v0", "r/shop:v2"].map(|image| deployment("shop", image));
+    let rows = |patches: &str| {
+        let files = [(BASE, base.as_str()), ("shop/pre/first.yaml", &first), (PATCH, &last), (KUSTOMIZATION, patches)];
+        let mut table = crate::table::Table::new(readers(KUSTOMIZE, &texts_of(&files), &[]).known);
+        table.hide_unsure();
+        (table.lines.len(), table.warnings().concat().contains("shop/pre/first.yaml may override a version"))
+    };
+    assert_eq!(rows(&format!("patches: [{{path: first.yaml}}, {OWN}]")), (1, true));
+    assert_eq!(rows(&format!("patches: [{OWN}]")), (2, false));
+}
+
+#[test]
 fn an_earlier_patch_overrides_nothing() {
     let inline = json!(deployment("shop", "r/shop:v0"));
     assert!(!is_unsure(WITHOUT_KUSTOMIZATION, &format!("patches: [{{patch: {inline}}}, {OWN}]")));
