@@ -25,6 +25,7 @@ use crate::leaves::{self, keys_of, name_of};
 use crate::markers::{MARKER, is_marked};
 use crate::outline::kustomize_image;
 pub use environments::Environments;
+pub(crate) use environments::tag_of;
 pub use layers::Layers;
 pub use overlays::Overlay;
 pub use resources::{Resources, inputs_of};

@@ -253,7 +253,7 @@ fn add_named_files(value: &Value, names: &mut BTreeSet<String>) {
     names.extend(name.filter(|name| !name.contains([' ', ':']) && Format::of(name).is_some()).map(str::to_owned));
 }
 
-fn new_names(kustomization: &[Value]) -> BTreeMap<String, String> {
+pub(crate) fn new_names(kustomization: &[Value]) -> BTreeMap<String, String> {
     let images = kustomization.iter().filter_map(|document| document["images"].as_array()).flatten();
     let names = images.filter_map(|image| image["name"].as_str().zip(image["newName"].as_str()));
     names.filter(|(old, new)| old != new).map(|(old, new)| (old.to_owned(), new.to_owned())).collect()

@@ -14,7 +14,7 @@ use crate::file::File;
 use crate::file_names::is_kustomization;
 use crate::layout::folder_of;
 use crate::leaves::name_of;
-use crate::outline::resources_of;
+use crate::outline::{new_names, resources_of};
 
 /// With one of these, a kustomization can get images from elsewhere.
 const OTHER_SOURCES: [&str; 6] = ["components", "configurations", "generators", "helmCharts", "replacements", "transformers"];
@@ -40,17 +40,18 @@ fn add_images<'i>(value: &'i Value, at: &str, images: &mut Images<'i>) {
     }
 }
 
-/// The images that the entries of the kustomization `path` meet. A kustomization comes after the other files of its folder.
-fn images_at<'i>(path: &str, layers: &[&'i File<'_>]) -> Images<'i> {
+/// The images that the entry `name` of the kustomization `path` meets. A kustomization comes after the other files of its folder.
+fn images_at<'i>(path: &str, name: &str, layers: &[&'i File<'_>]) -> Images<'i> {
     let mut ordered = layers.to_vec();
     let last_of_folder = |file: &File<'_>| layers.iter().rposition(|other| folder_of(other.path) == folder_of(file.path));
     ordered.sort_by_key(|file| (last_of_folder(file), is_kustomization(file.path)));
 
     let mut images = Images::new();
-    for file in ordered.into_iter().take_while(|file| file.path != path) {
+    for file in ordered {
         for (number, root) in file.documents().unwrap_or_default().iter().enumerate() {
             if is_kustomization(file.path) {
-                let entries = root["images"].as_array().into_iter().flatten();
+                let entries =
+                    root["images"].as_array().into_iter().flatten().take_while(|entry| file.path != path || entry["name"] != name);
                 for (old, new) in entries.filter_map(|entry| entry["name"].as_str().zip(entry["newName"].as_str())) {
                     images.values_mut().filter(|name| **name == old).for_each(|name| *name = new);
                 }
@@ -58,6 +59,9 @@ fn images_at<'i>(path: &str, layers: &[&'i File<'_>]) -> Images<'i> {
                 let object = name_of(root).unwrap_or_else(|| format!("{} {number}", file.path));
                 add_images(root, &format!("{object} {}", root["metadata"]["namespace"]), &mut images);
             }
+        }
+        if file.path == path {
+            break;
         }
     }
     images
@@ -121,7 +125,8 @@ pub(super) fn matches_nothing(name: &str, path: &str, layers: &[&File<'_>]) -> b
     }
     // Each base can rename the images of a shared one, so their order says nothing.
     if layers.iter().any(|file| has_several_bases(file)) {
-        return layers.iter().all(|file| file.path == path || !file.text.contains(name));
+        let has_new_name = |file: &File<'_>| new_names(file.documents().unwrap_or_default()).values().any(|new| new == name);
+        return layers.iter().all(|file| if file.path == path { !has_new_name(file) } else { !file.text.contains(name) });
     }
-    has_resources && images_at(path, layers).values().filter(|image| **image == name).count() <= renamed
+    has_resources && images_at(path, name, layers).values().filter(|image| **image == name).count() <= renamed
 }

@@ -51,7 +51,7 @@ pub(super) fn chains_with<'t>(table: &'t Table, path: &str) -> Vec<&'t Chain> {
 }
 
 /// `None`: the cell has no tag of an image.
-pub(super) fn tag_of(table: &Table, cell: &Cell) -> Option<String> {
+pub(crate) fn tag_of(table: &Table, cell: &Cell) -> Option<String> {
     let written = table.written_key(cell);
     let value = &table.key(cell).value;
     let is_tag = matches!(KeyKind::of_place(&written.place.as_ref()?.at), KeyKind::Tag | KeyKind::Image);

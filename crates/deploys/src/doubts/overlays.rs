@@ -15,6 +15,8 @@ use crate::outline::kustomize_image;
 /// What one kustomization does to the images beside its entries.
 pub struct Overlay {
     replaces_tags: bool,
+    /// The names of the entries whose images get a version from a later entry, under their new name.
+    renamed_and_set: BTreeSet<String>,
     /// The transformers that it has itself.
     transformers: Vec<Value>,
     /// The files of its other transformers, and the paths at which its components can have their kustomizations.
@@ -48,6 +50,21 @@ fn renamed(component: &[Value]) -> impl Iterator<Item = &str> {
     names.filter(|(old, new)| old != new).map(|(old, _)| old)
 }
 
+fn renamed_and_set(kustomization: &[Value]) -> BTreeSet<String> {
+    let mut set_later = BTreeSet::new();
+    let mut names = BTreeSet::new();
+    for entry in Vec::from_iter(items(kustomization, "images")).into_iter().rev() {
+        let Some(name) = entry["name"].as_str() else { continue };
+        if entry["newName"].as_str().is_some_and(|new| set_later.contains(new)) {
+            names.insert(name.to_owned());
+        }
+        if !entry["newTag"].is_null() || !entry["digest"].is_null() {
+            set_later.insert(name);
+        }
+    }
+    names
+}
+
 /// The images to which these transformers give a version. Kustomize does that after `images`.
 fn transformed(transformers: &[Value]) -> impl Iterator<Item = &str> {
     let images = transformers.iter().filter(|one| one["kind"] == "ImageTagTransformer").map(|one| &one["imageTag"]);
@@ -72,7 +89,7 @@ impl Overlay {
 
     pub fn of(path: &str, text: &str) -> Self {
         // Most have none of these, and a large one takes long to parse.
-        let has_more = ["components", "replacements", "transformers"].iter().any(|key| text.contains(key));
+        let has_more = ["components", "replacements", "transformers", "newName"].iter().any(|key| text.contains(key));
         let documents = if has_more { documents_of(text) } else { Vec::new() };
         let (inline, in_files): (Vec<&str>, Vec<&str>) =
             items(&documents, "transformers").filter_map(Value::as_str).partition(|item| item.contains(':'));
@@ -84,6 +101,7 @@ impl Overlay {
             components: relative.iter().filter_map(|file| path_from(path, file)).collect(),
             transformers: inline.into_iter().flat_map(documents_of).collect(),
             replaces_tags: replaces_tags(&documents),
+            renamed_and_set: renamed_and_set(&documents),
         }
     }
 
@@ -105,6 +123,9 @@ impl Overlay {
             );
         }
 
+        if self.renamed_and_set.contains(name) {
+            return Some(Code::Overridden.because(format!("a later entry with its new name overrides {place}; set the tag there")));
+        }
         if transformed(&self.transformers).chain(transformed(&components)).any(|image| image == name) {
             return Some(Code::Overridden.because(format!("a transformer overrides {place}; set the tag there")));
         }
@@ -130,6 +151,13 @@ mod tests {
         let with = |image: &str| has_doubt("components: [../mirror]", &format!("images: [{image}]"));
         let images = ["{name: r/shop, newName: m/shop}", "{name: r/db, newName: m/db}", "{name: r/shop, newTag: v1}"];
         assert_eq!(images.map(with), [true, false, false]);
+    }
+
+    #[test]
+    fn only_a_later_entry_with_the_new_name_is_a_doubt() {
+        let (renaming, other) = ("{name: r/shop, newName: m/shop, newTag: v1}", "{name: m/shop, newTag: v3}");
+        let lists = [[renaming, other], [other, renaming], [renaming, "{name: m/db, newTag: v3}"]];
+        assert_eq!(lists.map(|list| has_doubt(&format!("images: [{}]", list.join(", ")), "")), [true, false, false]);
     }
 
     #[test]

@@ -84,6 +84,19 @@ mod tests {
     use super::*;
 
     #[test]
+    fn an_entry_meets_the_new_names_of_the_entries_before_it() {
+        let places = Places::of_path_template("access/{target_key}/{subject_id}.json");
+        let lacks_new_name = |entries: [&str; 2]| {
+            let kustomization = format!("resources: [pod.yaml]\nimages: [{}]", entries.join(", "));
+            let files = [("kustomization.yaml", kustomization), ("pod.yaml", "spec: {containers: [{image: app}]}".to_owned())];
+            let texts = Texts::from(files.map(|(path, text)| (path.to_owned(), Ok(text))));
+            Resources::of("kustomization.yaml", &texts, &places).lack("r/web")
+        };
+        let (renaming, tagging) = ("{name: app, newName: r/web}", "{name: r/web, newTag: v2}");
+        assert_eq!([[renaming, tagging], [tagging, renaming]].map(lacks_new_name), [false, true]);
+    }
+
+    #[test]
     fn two_bases_can_give_a_shared_image_two_names() {
         let renaming = |name: &str| format!("resources: [../generic]\nnamePrefix: {name}-\nimages: [{{name: app, newName: r/{name}}}]");
         let pod = "kind: Pod\nmetadata: {name: app}\nspec: {containers: [{name: app, image: app}]}";

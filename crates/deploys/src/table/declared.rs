@@ -63,6 +63,11 @@ impl Found<'_> {
         KeyKind::of(&self.slot)
     }
 
+    /// Whether it is in Kustomize's `images`.
+    fn is_entry(&self) -> bool {
+        self.selects.is_some() && self.slot.starts_with("images[")
+    }
+
     fn is_digest(&self) -> bool {
         matches!(self.kind(), KeyKind::Digest | KeyKind::Sha)
     }
@@ -199,6 +204,8 @@ impl<'k> Resolver<'k> {
             }
         }
 
+        by_name.sort_by_cached_key(|found| self.turn_of(chain, found));
+
         let mut by_image = ByImage::new();
         for found in by_slot.into_values().flatten() {
             by_image.entry(found.image).or_default().push(found);
@@ -228,10 +235,21 @@ impl<'k> Resolver<'k> {
         by_image.into_values().flatten().filter(|found| last_unknown.is_none_or(|unknown| found.position > unknown)).collect()
     }
 
-    /// Takes out the winners so far to which an earlier kustomization gives the name that this entry selects.
+    /// Kustomize applies the entries after the patches of their folder, and in the order of their file.
+    fn turn_of(&self, chain: &Chain, found: &Found<'_>) -> (usize, Option<usize>) {
+        if !found.is_entry() {
+            return (found.position, None);
+        }
+        let last_of_folder = chain.files.iter().rposition(|path| folder_of(path) == folder_of(found.path)).unwrap_or(found.position);
+        let in_file =
+            self.known.outlines.get(found.path).and_then(|outline| outline.entries().position(|name| found.selects == Some(name)));
+        (last_of_folder, Some(in_file.unwrap_or(usize::MAX)))
+    }
+
+    /// Takes out the winners so far to which this or an earlier kustomization gives the name that this entry selects.
     fn take_renamed(&self, chain: &Chain, entry: &Found<'k>, by_image: &mut ByImage<'k>) -> Vec<Found<'k>> {
         let mut renamed = Vec::new();
-        for (position, path) in chain.files[..entry.position].iter().enumerate() {
+        for (position, path) in chain.files[..entry.position + usize::from(entry.is_entry())].iter().enumerate() {
             let Some(outline) = self.known.outlines.get(path).filter(|outline| !outline.new_names.is_empty()) else { continue };
             for (old, winners) in by_image.iter_mut() {
                 if old.and_then(|old| outline.new_names.get(old)).is_some_and(|new| entry.selects == Some(new.as_str())) {
@@ -357,8 +375,8 @@ fn override_key<'k>(same: &mut Vec<Found<'k>>, new: Found<'k>) {
 /// `winners` are those with the image that `new` selects. Returns the winner to add.
 fn override_images<'k>(winners: &mut Vec<Found<'k>>, new: Found<'k>) -> Option<Found<'k>> {
     let is_overridden = |old: &Found<'k>| {
-        let is_earlier = old.position <= new.position || old.selects.is_none() && folder_of(old.path) == folder_of(new.path);
-        let is_beside = old.path == new.path && old.selects.is_some() && old.slot.starts_with("images[");
+        let is_earlier = old.position <= new.position || !old.is_entry() && folder_of(old.path) == folder_of(new.path);
+        let is_beside = old.path == new.path && old.is_entry() && old.selects == new.selects;
         is_earlier && !is_beside
     };
 

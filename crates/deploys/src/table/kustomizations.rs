@@ -7,6 +7,7 @@ use model::paths::file_name;
 
 use super::{Cell, Flaw, FlawCause, Key, KeysByFile, Known, Table, slot_of};
 use crate::doubts::patches::{Patch, may_override};
+use crate::doubts::tag_of;
 use crate::file_names::is_kustomization;
 use crate::layout::{Chain, folder_of};
 use crate::leaves::operation_of;
@@ -62,6 +63,17 @@ impl Table {
         }
 
         self.patch_over(cell, keys)
+    }
+
+    /// An entry whose name has the image and the tag of this container. The table matches only names.
+    pub(super) fn entry_with_tag(&self, cell: &Cell) -> Option<Flaw> {
+        let key = self.key(cell);
+        if is_kustomization(&key.path) || !is_set_by_kustomize(key.place.as_ref()?) {
+            return None;
+        }
+        let name = format!("{}:{}", self.known.version(key)?.image.as_ref()?, tag_of(self, cell)?);
+        let path = cell.chain.paths().find(|path| self.known.outlines.get(*path).is_some_and(|outline| has_entry(outline, &name)))?;
+        Some(Flaw { path: path.clone(), cause: FlawCause::EntryWithTag { name } })
     }
 
     /// The files of the patches of declared environments that the layout lacks. The table does not know what overrides them.

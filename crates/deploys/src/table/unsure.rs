@@ -75,7 +75,7 @@ impl Table {
             return own(FlawCause::Number { key: name.clone() });
         }
 
-        self.flaw_in_kustomize(cell, keys)
+        self.flaw_in_kustomize(cell, keys).or_else(|| self.entry_with_tag(cell))
     }
 
     /// The table has the values of versions, and of keys that requests have set. Of other keys, the chart knows whether they have one.

@@ -27,6 +27,8 @@ pub(crate) enum FlawCause {
     IdleEntry { image: String, renamed_by: String, new_name: String },
     /// No resource of the kustomization has the image of an entry.
     UnusedEntry { image: String },
+    /// The name of an entry has a tag, so it overrides a container only while that has this tag.
+    EntryWithTag { name: String },
     /// The kustomization beside the file sets or renames this image, and the list of the environment lacks it.
     UnlistedKustomization { image: String, kustomization: String },
     /// The templates of this chart may take another default for the empty tag.
@@ -69,6 +71,7 @@ impl Flaw {
             | FlawCause::OtherDefault { .. }
             | FlawCause::UnappliedPatch { .. }
             | FlawCause::WidePatch
+            | FlawCause::EntryWithTag { .. }
             | FlawCause::NewImage
             | FlawCause::UnsureEntry
             | FlawCause::UnlistedFile
@@ -142,6 +145,9 @@ impl Flaw {
                 format!(
                     "a patch in {path} sets an image by its position, so Muster cannot tell its container; set that image in `images` instead"
                 )
+            }
+            FlawCause::EntryWithTag { name } => {
+                format!("images[name={name}] of {path} matches only one tag; write that name without the tag")
             }
             FlawCause::UnusedEntry { image } => format!("images[name={image}] of {path} matches no image; correct the name of that entry"),
             FlawCause::IdleEntry { image, renamed_by, new_name } => {

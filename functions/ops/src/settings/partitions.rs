@@ -13,6 +13,7 @@ use model::settings::limits::{Limits, LimitsWish};
 use model::settings::{PartitionWish, Settings};
 use pipeline::forge::{Forge, ForgeError, Preflight, ProjectRef};
 use pipeline::relay::Relay;
+use pipeline::service_layouts::ServiceLayouts;
 use serde_json::{Map, Value, json};
 use shared::read::partitions::{Partition, partition, partitions, with_removed};
 use shared::read::siblings;
@@ -108,10 +109,11 @@ pub async fn set(relay: &Relay, event: Event, stop_at: Instant) -> Answered {
         clashes = found.clashes;
     }
     let has_new_folders = current.as_ref().is_none_or(|now| now.settings.allowed_prefixes != settings.allowed_prefixes);
-    if matches!(outcome, CommandOutcome::Done { .. }) && has_new_folders && !settings.closed && !transaction.command.dry_run {
+    let has_folders_to_read = matches!(outcome, CommandOutcome::Done { .. }) && has_new_folders && !transaction.command.dry_run;
+    if has_folders_to_read && ServiceLayouts::read(&relay.store).await?.of(key.as_str()).is_some() {
         // Deploys then shows the declared services of the new folders at once. Otherwise the next sweep reads them.
         let project = pipeline::forge::ProjectRef::of(&settings);
-        if let Err(error) = pipeline::branch::catch_up_if_behind(&relay.until(stop_at), &project).await {
+        if let Err(error) = pipeline::branch::follow(&relay.until(stop_at), &project).await {
             pipeline::branch::tell_unread(&project, &error);
         }
     }

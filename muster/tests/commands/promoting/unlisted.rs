@@ -99,7 +99,8 @@ async fn without_the_folder_apps() -> Shop {
 async fn a_partition_reads_the_declared_files_of_its_new_folder() {
     let shop = without_the_folder_apps().await;
     shop.expect("olga", WIDEN, 0, "").await;
-    shop.expect("olga", "deploys", 0, "prod\tv3").await;
+    let is_shown = async || shop.run("olga", "deploys").await.out.contains("prod\tv3").then_some(());
+    muster_tests::deadline::until("the service in the table", is_shown).await;
     shop.expect("olga", "set apps/cart/base.yaml imageTag=v2 --wait", 1, "no environment would get").await;
 
     // The entries of a new folder are no edits by hand.

@@ -98,6 +98,19 @@ fn an_entry_overrides_a_container_that_the_base_has_renamed() {
 }
 
 #[test]
+fn the_last_entry_that_matches_a_container_wins() {
+    let base = deployment("shop", "app:v1");
+    let with = |rest: &str| shown(KUSTOMIZE, &[(BASE, &base), (KUSTOMIZATION, rest)]).0;
+    assert_eq!(with("images: [{name: app, newName: a/shop, newTag: v2}, {name: a/shop, newTag: v3}]"), ["v3"]);
+    assert_eq!(with("images: [{name: app, newName: r/shop}, {name: r/shop, newTag: v3}]"), ["v3"]);
+
+    let patch = format!("patches: [{{target: {{kind: Deployment, name: shop}}, patch: {}}}]", json!(operation("app:v0")));
+    assert_eq!(with(&format!("images: [{{name: app, newTag: v3}}]\n{patch}")), ["v3"]);
+
+    assert_eq!(with("images: [{name: 'app:v1', newTag: v3}]"), ["v3"]);
+}
+
+#[test]
 fn a_kustomization_of_all_services_gives_each_only_its_own_images() {
     let layout = "environments: [pre, prd]\nservices:\n- files: ['{environment}/{service}.yaml', '{environment}/kustomization.yaml']";
     let [shop, mail] = [deployment("shop", "r/shop:v1"), deployment("mail", "r/mail:v5")];
