@@ -1,7 +1,7 @@
 //! Notes that Muster has read a commit after a restore. It stores the holds and build numbers of that commit, as merged changes.
 //!
 //! Guards: the commit is not noted yet, the requests are new, and each mark takes the next position of its file.
-//! Refusal: `Preempted`. Locks, in house order: audit, new rows, marks, outbox, targets.
+//! Refusal: `Preempted`. Locks, in house order: marks, operations, spellings, audit, outbox, targets.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -147,11 +147,7 @@ impl RecordLost {
         let Command { action, actor, reason, .. } = command;
         let requests: BTreeMap<&OperationId, &MarkedFile> = self.files.iter().map(|file| (&file.request, file)).collect();
 
-        let gaps = (self.gaps != Gaps::default()).then(|| json!(self.gaps).to_string());
-        let own_record: Params = (command.audit_id(), *action, actor, reason, partition, None::<&str>, gaps).into();
-        let record =
-            |id: &&OperationId| -> Params { (format!("adopt:{id}"), "recover", actor, reason, partition, *id, None::<&str>).into() };
-        let mut rows = insert(INSERT_RECORDS, std::iter::once(own_record).chain(requests.keys().map(record)));
+        let mut rows = insert(INSERT_NEXT_MARKS, self.marks_after(marks));
 
         let operation = |file: &&MarkedFile| -> Params {
             let MarkedFile { request, subject, target, requester, .. } = *file;
@@ -160,7 +156,12 @@ impl RecordLost {
         };
         rows.extend(insert(INSERT_OPERATIONS, requests.values().map(operation)));
         rows.extend(spell_first(requests.values().map(|file| (&file.subject, &file.target)), stored));
-        rows.extend(insert(INSERT_NEXT_MARKS, self.marks_after(marks)));
+
+        let gaps = (self.gaps != Gaps::default()).then(|| json!(self.gaps).to_string());
+        let own_record: Params = (command.audit_id(), *action, actor, reason, partition, None::<&str>, gaps).into();
+        let record =
+            |id: &&OperationId| -> Params { (format!("adopt:{id}"), "recover", actor, reason, partition, *id, None::<&str>).into() };
+        rows.extend(insert(INSERT_RECORDS, std::iter::once(own_record).chain(requests.keys().map(record))));
 
         let events: Vec<Effect> = requests.values().map(|file| self.event(file)).collect();
         rows.extend(outbox::insert(&events));
