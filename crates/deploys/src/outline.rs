@@ -222,7 +222,7 @@ impl Outline {
         self.versions.iter().chain(&self.possible)
     }
 
-    fn position(&self, place: &Edit) -> Option<usize> {
+    pub(crate) fn position(&self, place: &Edit) -> Option<usize> {
         let name = |place: &Edit| ChangedPlace(Some(place)).key();
         let positions = self.positions.0.get_or_init(|| self.all().map(|version| name(&version.place)).zip(0..).collect());
 

@@ -241,8 +241,8 @@ impl<'k> Resolver<'k> {
             return (found.position, None);
         }
         let last_of_folder = chain.files.iter().rposition(|path| folder_of(path) == folder_of(found.path)).unwrap_or(found.position);
-        let in_file =
-            self.known.outlines.get(found.path).and_then(|outline| outline.entries().position(|name| found.selects == Some(name)));
+        let place = self.known.keys[found.layers.winner].place.as_ref();
+        let in_file = self.known.outlines.get(found.path).zip(place).and_then(|(outline, place)| outline.position(place));
         (last_of_folder, Some(in_file.unwrap_or(usize::MAX)))
     }
 
